@@ -84,7 +84,7 @@ const LISTEN_ADDRESS = /^(localhost|[\d.]+|[\da-fA-F:.]*:[\da-fA-F:.%a-z]*)$/
 const KUBE_URL = /^(https:\/\/[^/?#@\s]+|http:\/\/(127(\.\d+){3}|localhost|\[::1\])(:\d+)?)$/
 const DNS_SUBDOMAIN = /^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)+$/
 
-/** Reads all settings. Throws one Error that lists every mistake with its variable. */
+/** Reads all settings. Throws one ConfigError that lists every mistake with its variable. */
 export async function readConfig(variables: Variables, host: Host = {}): Promise<Config> {
   const env = Object.fromEntries(Object.entries(variables).filter((entry) => !isServiceLink(...entry)))
   const read = createVariableReader(env)
@@ -143,7 +143,7 @@ export async function readConfig(variables: Variables, host: Host = {}): Promise
   // A misspelled variable would silently leave a default in force.
   for (const name of read.unread())
     if (name.startsWith('MINTONCE_') && !CALLER_VARIABLES.includes(name))
-      read.reject(name, 'there is no such setting')
+      read.reject(name, 'there is no such setting', { isRemovable: true })
   read.throwIfRejected()
   return config
 }

@@ -7,24 +7,40 @@ export type Variables = Readonly<Record<string, string | undefined>>
 
 export type VariableReader = ReturnType<typeof createVariableReader>
 
+interface Mistake {
+  readonly name: string
+  readonly problem: string
+  /** The variable is best removed, because it is unknown, or because its default is safer than a wrong value. */
+  readonly isRemovable: boolean
+}
+
+export class ConfigError extends Error {
+  readonly mistakes: readonly Mistake[]
+  constructor(mistakes: readonly Mistake[]) {
+    super(['bad configuration:', ...mistakes.map(({ name, problem }) => `${name}: ${problem}`)].join('\n  '))
+    this.mistakes = mistakes
+  }
+}
+
 /** Reads environment variables and collects every mistake. An empty variable counts as unset. */
 export function createVariableReader(env: Variables) {
-  const problems: string[] = []
+  const mistakes: Mistake[] = []
   const unread = new Set(Object.keys(env))
-  const reject = (name: string, problem: string): void => void problems.push(`${name}: ${problem}`)
+  const reject = (name: string, problem: string, { isRemovable = false } = {}): void =>
+    void mistakes.push({ name, problem, isRemovable })
   const text = (name: string): string | undefined => {
     unread.delete(name)
     return env[name] || undefined
   }
   const oneOf = <T extends string>(name: string, fallback: T, choices: readonly T[]): T => {
     const chosen = choices.find((choice) => choice === (text(name) ?? fallback))
-    if (chosen === undefined) reject(name, `must be one of ${choices.join(', ')}`)
+    if (chosen === undefined) reject(name, `must be one of ${choices.join(', ')}`, { isRemovable: true })
     return chosen ?? fallback
   }
   const whole = (name: string, fallback: number, min: number, max: number): number => {
     const value = text(name) ?? String(fallback)
     if (/^\d+$/.test(value) && Number(value) >= min && Number(value) <= max) return Number(value)
-    reject(name, `must be a whole number from ${min} to ${max}`)
+    reject(name, `must be a whole number from ${min} to ${max}`, { isRemovable: true })
     return fallback
   }
   return {
@@ -45,7 +61,7 @@ export function createVariableReader(env: Variables) {
     /** The variables that no getter has asked for. */
     unread: (): readonly string[] => [...unread],
     throwIfRejected(): void {
-      if (problems.length > 0) throw new Error(`bad configuration:\n  ${problems.join('\n  ')}`)
+      if (mistakes.length > 0) throw new ConfigError(mistakes)
     },
   }
 }

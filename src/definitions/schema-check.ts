@@ -8,21 +8,29 @@ import type { ApplicationDefinition } from '../k8s/objects.ts'
 import { ROOT, readBlock } from './block.ts'
 import { requiresPassword } from './values.ts'
 
+export interface FieldProblem {
+  readonly field: string
+  readonly problem: string
+}
+
 /** Returns the first contradiction between the account sources and the schema. The credentials block must be valid. */
 export function schemaProblem(
   definition: ApplicationDefinition,
   schema: Json | undefined,
-): string | undefined {
+): FieldProblem | undefined {
   if (schema === undefined && at(definition.spec, 'application', 'openAPISchema')) {
-    return 'spec.application.openAPISchema: must be a string that contains a JSON object'
+    return {
+      field: 'spec.application.openAPISchema',
+      problem: 'must be a string that contains a JSON object',
+    }
   }
   const block = readBlock(definition, (field, problem) =>
     fail({ reason: 'definition_wrong', definition: definition.metadata.name, field, problem }),
   )
   const sources = block.ok ? listAt(block.value, 'accounts') : []
   for (const [index, source] of sources.entries()) {
-    const problem = sourceProblem(source, schema)
-    if (problem !== undefined) return `${ROOT}.accounts[${index}].${problem}`
+    const wrong = sourceProblem(source, schema)
+    if (wrong) return { ...wrong, field: `${ROOT}.accounts[${index}].${wrong.field}` }
   }
   return undefined
 }
@@ -34,36 +42,47 @@ const READS: Readonly<Record<string, { field: string; type: string; entry?: stri
   Static: { field: 'when', type: 'boolean' },
 }
 
-function sourceProblem(source: unknown, schema: unknown): string | undefined {
+function sourceProblem(source: unknown, schema: unknown): FieldProblem | undefined {
   const reads = READS[textAt(source, 'kind') ?? '']
   const path = reads && textAt(source, reads.field)
   if (reads === undefined || path === undefined) return undefined
   if (path.startsWith('spec.') && at(schema, 'properties', 'spec') === undefined) {
-    return `${reads.field}: paths start inside the values: write ${path.replace(/^spec\.(values\.)?/, '')}`
+    return {
+      field: reads.field,
+      problem: `paths start inside the values: write ${path.replace(/^spec\.(values\.)?/, '')}`,
+    }
   }
   let node = schema
   for (const name of path.split('.')) {
     const unknown = unknownField(node, name)
-    if (unknown !== undefined) return `${reads.field}: ${unknown}`
+    if (unknown !== undefined) return { field: reads.field, problem: unknown }
     node = at(node, 'properties', name)
   }
   const type = textAt(node, 'type') ?? reads.type
   if (type !== reads.type)
-    return `${reads.field}: must point to the type ${reads.type}, but openAPISchema says ${JSON.stringify(type)}`
-  return reads.entry && entryProblem(source, own(node, reads.entry), schemaPathOf(path, reads.entry))
+    return {
+      field: reads.field,
+      problem: `must point to the type ${reads.type}, but openAPISchema says ${JSON.stringify(type)}`,
+    }
+  return reads.entry
+    ? entryProblem(source, own(node, reads.entry), schemaPathOf(path, reads.entry))
+    : undefined
 }
 
 /** Where the schema describes one entry, such as `properties.users.additionalProperties`. */
 const schemaPathOf = (path: string, keyword: string): string =>
   [...path.split('.').map((name) => `properties.${name}`), keyword].join('.')
 
-function entryProblem(source: unknown, entry: unknown, where: string): string | undefined {
+function entryProblem(source: unknown, entry: unknown, where: string): FieldProblem | undefined {
   if (own(source, 'owner') !== 'platform' && requiresPassword(entry)) {
-    return `path: openAPISchema requires a password for each user, but passwords are minted: remove "password" from ${where}.required, there and in the chart's values.schema.json`
+    return {
+      field: 'path',
+      problem: `openAPISchema requires a password for each user, but passwords are minted: remove "password" from ${where}.required, there and in the chart's values.schema.json`,
+    }
   }
   const nameField = textAt(source, 'nameField')
   const unknown = nameField && unknownField(entry, nameField)
-  return unknown && `nameField: ${unknown}`
+  return unknown ? { field: 'nameField', problem: unknown } : undefined
 }
 
 /**

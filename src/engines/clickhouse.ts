@@ -1,4 +1,5 @@
 /** Altinity's operator for ClickHouse, 0.25 to 0.27. It does not watch Secrets. */
+import { remark } from '../core/finding.ts'
 import { own, parseJson } from '../core/json.ts'
 import { oncePerObject, read, SECRET_KEY } from '../core/shape.ts'
 import { sha256 } from '../formats/sha256.ts'
@@ -7,7 +8,8 @@ import { applied, type Engine, pending, type Reference, unknown } from './engine
 const INSTALLATION = { spec: { configuration: { users: Object } } }
 const SETTING = /^([^/]+)\/(k8s_secret_(?:env_)?)?password(_sha256_hex|_double_sha1_hex)?$/
 
-const RESTART = 'only when a pod starts: restart the pods whenever you mint or revoke'
+const AT_START = 'only when a pod starts'
+const RESTART = 'restart the pods whenever you mint or revoke'
 const RECONCILE = 'change spec.taskID whenever you mint or revoke'
 
 export const clickhouse: Engine = {
@@ -19,7 +21,9 @@ export const clickhouse: Engine = {
     format === sha256.name &&
       !isTemplated &&
       !isWatched &&
-      "if Altinity's operator reads this Secret, the old password works until you restart ClickHouse's pods or, with k8s_secret_password_sha256_hex, change spec.taskID",
+      remark(
+        "if Altinity's operator reads this Secret, the old password works until you restart ClickHouse's pods or, with k8s_secret_password_sha256_hex, change spec.taskID",
+      ),
   ],
 
   references: (object) =>
@@ -36,7 +40,7 @@ export const clickhouse: Engine = {
     const who = `ClickHouseInstallation ${release}`
     if (live === value) return [applied(who, 'has the password; the server follows within a minute')]
     // A value from the environment is recorded as empty, before and after the restart.
-    if (live === '') return [unknown('NotReported', `${who} reads the password ${RESTART}`)]
+    if (live === '') return [unknown('NotReported', `${who} reads the password ${AT_START}: ${RESTART}`)]
     if (!isSelfDeclared) return [pending(who)]
     return [
       pending(who, `has not applied the password yet, and its operator watches no Secrets: ${RECONCILE}`),
@@ -69,9 +73,13 @@ function readSetting(field: string, value: unknown): Reference | undefined {
     takes: hash === '_double_sha1_hex' ? [] : [hash ? sha256.name : 'plaintext'],
     advice,
     warning:
-      (username === 'clickhouse_operator' && "is for the operator's own user: choose another name") ||
+      (username === 'clickhouse_operator' &&
+        remark("is for the operator's own user", 'choose another name')) ||
       (prefix === 'k8s_secret_'
-        ? `gives the user ${username === 'default' ? 'an empty password' : 'the password "default"'} until the Secret has one: mint first, and ${RECONCILE}`
-        : `is read ${RESTART}`),
+        ? remark(
+            `gives the user ${username === 'default' ? 'an empty password' : 'the password "default"'} until the Secret has one`,
+            `mint first, and ${RECONCILE}`,
+          )
+        : remark(`is read ${AT_START}`, RESTART)),
   }
 }

@@ -1,4 +1,5 @@
 /** The roles that CloudNativePG's objects declare, and how they relate to each other. */
+import { remark } from '../core/finding.ts'
 import { filledAt, type Json, own, textsOf } from '../core/json.ts'
 import { NAMED, oncePerList, oncePerObject, read, SECRET_KEY, type Shaped } from '../core/shape.ts'
 import type { Reference } from './engine.ts'
@@ -123,9 +124,9 @@ function roleReference(role: Role, cluster: string) {
     isUnused: role.ensure === 'absent',
     postgres: { cluster, memberOf: role.inRoles },
     problem:
-      (name === 'postgres' && 'cannot be for the role "postgres": use superuserSecret') ||
-      (disablePassword && 'conflicts with disablePassword: remove that field') ||
-      (password.secret && password.mode !== 'secret' && 'is read only with password.mode: secret'),
+      (name === 'postgres' && remark('cannot be for the role "postgres"', 'use superuserSecret')) ||
+      (disablePassword && remark('conflicts with disablePassword', 'remove that field')) ||
+      (password.secret && password.mode !== 'secret' && remark('is read only with password.mode: secret')),
   }
 }
 

@@ -1,4 +1,5 @@
 /** CloudNativePG 1.30, and the `password` block of a DatabaseRole that has one. */
+import { type Maybe, type Remark, remark } from '../core/finding.ts'
 import { own, parseJson, textsOf } from '../core/json.ts'
 import { NAMED, read } from '../core/shape.ts'
 import {
@@ -48,10 +49,13 @@ export const cloudNativePg: Engine = {
   hints: ({ secret, format, username }) => [
     format === FORMAT &&
       (secret.type !== 'kubernetes.io/basic-auth' || !own(secret.data, 'username')) &&
-      'CloudNativePG expects the type kubernetes.io/basic-auth and the key username',
+      remark('CloudNativePG expects the type kubernetes.io/basic-auth and the key username'),
     own(secret.metadata.labels, LABEL) !== undefined &&
       ['postgres', 'app'].includes(username) &&
-      `by default, CloudNativePG manages the password of "${username}" itself: name this Secret in ${username === 'app' ? 'bootstrap.initdb.secret' : 'superuserSecret'}`,
+      remark(
+        `by default, CloudNativePG manages the password of "${username}" itself`,
+        `name this Secret in ${username === 'app' ? 'bootstrap.initdb.secret' : 'superuserSecret'}`,
+      ),
   ],
 
   references(object) {
@@ -104,12 +108,16 @@ function checkSource(source: Source, { account, list, now }: Context): readonly 
   const problem =
     source.problem ||
     findMissingSwitch(placed) ||
-    (!own(account.secret.data, 'username') && 'needs the key username in the Secret')
+    (!own(account.secret.data, 'username') && remark('needs the key username in the Secret'))
   const warning =
     restriction ||
-    (twin && `is for a role that ${twin.who} declares too, and the operator applies only one of them`) ||
+    (twin &&
+      remark(`is for a role that ${twin.who} declares too, and the operator applies only one of them`)) ||
     (rival &&
-      `is one of two Secrets that set this password, so "${rival.name}" can undo minting or revoking it: name the account Secret in ${rival.field} of ${rival.who} too`)
+      remark(
+        `is one of two Secrets that set this password, so "${rival.name}" can undo minting or revoking it`,
+        `name the account Secret in ${rival.field} of ${rival.who} too`,
+      ))
   const loginRole = roles.findLoginRoleAbove(source)
   return [
     { ...source, problem, warning },
@@ -121,13 +129,16 @@ function checkSource(source: Source, { account, list, now }: Context): readonly 
  * Returns the warning for a member of a role that can log in. A member can run SET ROLE, and every role can change its
  * own password.
  */
-function describeMembership(loginRole: string): string {
+function describeMembership(loginRole: string): Remark {
   const role = JSON.stringify(loginRole)
   const advice =
     loginRole === 'postgres'
       ? 'remove that membership'
       : `give ${role} an entry with "login: false" in managed.roles once nothing logs in as it, or remove the membership`
-  return `is for a member of the role ${role}, which can log in, so the account can set that role's password and keep it after revocation: ${advice} (docs/databases/postgresql-roles.md)`
+  return remark(
+    `is for a member of the role ${role}, which can log in, so the account can set that role's password and keep it after revocation`,
+    `${advice} (docs/databases/postgresql-roles.md)`,
+  )
 }
 
 /**
@@ -179,23 +190,23 @@ function findStop({ metadata: { annotations }, status }: CnpgCluster): Sentence 
 const LOCKED_OUT = 'is for a role that cannot log in'
 
 /** Reports a role that cannot log in because `enableSuperuserAccess` or `login` is not set. Both are off by default. */
-function findMissingSwitch({ field, role, cluster }: Placed): Sentence {
+function findMissingSwitch({ field, role, cluster }: Placed): Maybe<Remark> {
   if (field === 'superuserSecret')
-    return !cluster.spec.enableSuperuserAccess && `${LOCKED_OUT}: set enableSuperuserAccess: true`
-  return role && !role.login && `${LOCKED_OUT}: set login: true`
+    return !cluster.spec.enableSuperuserAccess && remark(LOCKED_OUT, 'set enableSuperuserAccess: true')
+  return role && !role.login && remark(LOCKED_OUT, 'set login: true')
 }
 
 /**
  * Reports a setting that prevents the role from logging in. Such settings are intentional, so `mintonce check` only
  * warns about them.
  */
-function findRestriction({ role, cluster, username }: Placed, now: number): Sentence {
-  if (role?.ensure === 'absent') return `${LOCKED_OUT}: it has ensure: absent`
+function findRestriction({ role, cluster, username }: Placed, now: number): Maybe<Remark> {
+  if (role?.ensure === 'absent') return remark(`${LOCKED_OUT}: it has ensure: absent`)
   // biome-ignore lint/style/noRestrictedGlobals: parses a given time, reads no clock
-  if (role && Date.parse(role.validUntil) <= now) return `${LOCKED_OUT}: its validUntil has passed`
-  if (role?.connectionLimit === 0 && !role.superuser) return `${LOCKED_OUT}: its connectionLimit is 0`
+  if (role && Date.parse(role.validUntil) <= now) return remark(`${LOCKED_OUT}: its validUntil has passed`)
+  if (role?.connectionLimit === 0 && !role.superuser) return remark(`${LOCKED_OUT}: its connectionLimit is 0`)
   const field = findPasswordBan(cluster, username)
-  return field && `${LOCKED_OUT}: postgresql.${field} prevents logging in with this password`
+  return field && remark(`${LOCKED_OUT}: postgresql.${field} prevents logging in with this password`)
 }
 
 /**

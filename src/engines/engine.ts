@@ -1,5 +1,7 @@
 /** The interface that each engine file implements, and the messages that they share. */
+
 import type { Failure } from '../core/failure.ts'
+import { type Maybe, type Remark, remark, toSentence } from '../core/finding.ts'
 import type { Json } from '../core/json.ts'
 import { encodeData } from '../core/text.ts'
 import type { EngineKind } from '../k8s/kube.ts'
@@ -22,9 +24,9 @@ export interface EngineOperator {
    * Returns the warnings that the mint service can give from the Secret alone. `isWatched` means that it has the label
    * of a database operator, Flux or an AccountSet.
    */
-  readonly warnings?: (account: DeclaredSecret, isWatched: boolean) => readonly Sentence[]
+  readonly warnings?: (account: DeclaredSecret, isWatched: boolean) => readonly Maybe<Remark>[]
   /** What `mintonce check` adds if no operator's object in its input names the Secret. */
-  readonly hints?: (account: DeclaredSecret) => readonly Sentence[]
+  readonly hints?: (account: DeclaredSecret) => readonly Maybe<Remark>[]
 }
 
 /** The label by which an operator notices a change, and the only hash that it takes. */
@@ -82,8 +84,8 @@ export interface Reference {
    */
   readonly client?: 'certain' | 'likely'
   /** Why it certainly cannot work. */
-  readonly problem?: Sentence
-  readonly warning?: Sentence
+  readonly problem?: Maybe<Remark>
+  readonly warning?: Maybe<Remark>
   /** Set if the operator does not read the Secret. A wrong name then does no harm. */
   readonly isUnused?: boolean
   /** The delay before a change arrives. Only set if that takes minutes, and nothing reports it. */
@@ -121,18 +123,26 @@ export const client = (field: string, secret: Pick<Reference, 'name' | 'key'>): 
 export function findMismatch(
   { username, takes, advice, key, problem }: Reference,
   account: Pick<DeclaredSecret, 'username' | 'key' | 'isTemplated'> & { readonly format: string | undefined },
-): Sentence {
+): Maybe<Remark> {
   if (username !== undefined && username !== account.username)
-    return `is for the user ${JSON.stringify(username)}, but the Secret's username is ${JSON.stringify(account.username)}`
+    return remark(
+      `is for the user ${JSON.stringify(username)}, but the Secret's username is ${JSON.stringify(account.username)}`,
+    )
   if (takes && account.format && !takes.includes(account.format)) {
     const why = takes.includes('plaintext')
       ? ', because it takes the stored hash for the password itself'
       : ''
-    return `cannot take the format ${account.format}${why}: ${advice || `use the format ${takes[0]}`}`
+    return remark(
+      `cannot take the format ${account.format}${why}`,
+      `${advice || `use the format ${takes[0]}`}`,
+    )
   }
   if (takes && account.isTemplated)
-    return 'takes the value alone, and would use the whole text: remove the annotation credentials.cozystack.io/template'
-  return problem || (key !== undefined && key !== account.key && `must have the key ${account.key}`)
+    return remark(
+      'takes the value alone, and would use the whole text',
+      'remove the annotation credentials.cozystack.io/template',
+    )
+  return problem || (key !== undefined && key !== account.key && remark(`must have the key ${account.key}`))
 }
 
 /** What an account Secret holds now. Never send or log this: it includes the stored value. */
@@ -260,7 +270,7 @@ export const cannotWork = (message: string): EngineVerdict => ({
 export function judgeSpec(who: string, reference: Reference, stored: Stored): EngineVerdict | undefined {
   const { username, key = 'password', hashedAs: format, isTemplated } = stored
   const why = findMismatch(reference, { username, key, format, isTemplated })
-  return why ? cannotWork(`${reference.field} of ${who} ${why}`) : undefined
+  return why ? cannotWork(`${reference.field} of ${who} ${toSentence(why)}`) : undefined
 }
 
 /** The length from which a value is taken to be random. No minted password or hash is shorter. */

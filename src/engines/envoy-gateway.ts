@@ -1,7 +1,8 @@
 /** Envoy Gateway 1.9. It does not report a status. */
 
+import { type Maybe, type Remark, remark } from '../core/finding.ts'
 import { read } from '../core/shape.ts'
-import type { DeclaredSecret, EngineOperator, Reference, Sentence } from './engine.ts'
+import type { DeclaredSecret, EngineOperator, Reference } from './engine.ts'
 
 const SECRET = { name: String, namespace: String }
 const POLICY = { basicAuth: { users: SECRET }, apiKeyAuth: { credentialRefs: [SECRET] } }
@@ -26,7 +27,10 @@ export const envoyGateway: EngineOperator = {
   },
 }
 
-const examinedBy = (findProblem: (account: DeclaredSecret) => Sentence, reference: Reference): Reference => ({
+const examinedBy = (
+  findProblem: (account: DeclaredSecret) => Maybe<Remark>,
+  reference: Reference,
+): Reference => ({
   ...reference,
   examine: ({ account }) => [{ ...reference, problem: findProblem(account) }],
 })
@@ -35,18 +39,24 @@ const examinedBy = (findProblem: (account: DeclaredSecret) => Sentence, referenc
  * Returns why `basicAuth.users` cannot use the Secret, which must hold an htpasswd file of {SHA} hashes. A template can
  * write that file too, with more users in it.
  */
-function findUsersProblem({ format, key, isHtpasswd, isTemplated }: DeclaredSecret): Sentence {
+function findUsersProblem({ format, key, isHtpasswd, isTemplated }: DeclaredSecret): Maybe<Remark> {
   if (format !== FORMAT)
-    return `takes only {SHA} hashes, and not the format ${format}: use the format ${FORMAT}`
+    return remark(`takes only {SHA} hashes, and not the format ${format}`, `use the format ${FORMAT}`)
   const isFile = isHtpasswd || isTemplated
   if (isFile && key === KEY) return undefined
-  return `reads an htpasswd file from the key ${KEY}: give the Secret the annotation credentials.cozystack.io/htpasswd-key: ${KEY}`
+  return remark(
+    `reads an htpasswd file from the key ${KEY}`,
+    `give the Secret the annotation credentials.cozystack.io/htpasswd-key: ${KEY}`,
+  )
 }
 
-function findOtherApiKey({ secret, key }: DeclaredSecret): Sentence {
+function findOtherApiKey({ secret, key }: DeclaredSecret): Maybe<Remark> {
   const other = Object.keys(secret.data ?? {}).find((each) => each !== key)
   return (
     other &&
-    `treats every value in the Secret as an API key, even after revocation: remove the key ${JSON.stringify(other)}, and name the user in the annotation credentials.cozystack.io/username`
+    remark(
+      'treats every value in the Secret as an API key, even after revocation',
+      `remove the key ${JSON.stringify(other)}, and name the user in the annotation credentials.cozystack.io/username`,
+    )
   )
 }

@@ -1,4 +1,5 @@
 /** Applications that copy their administrator's password into a database once. Only the key identifies them. */
+import { remark } from '../core/finding.ts'
 import type { EngineOperator } from './engine.ts'
 
 const READERS = new Map([
@@ -14,6 +15,9 @@ export const firstStart: EngineOperator = {
   references: () => [],
   warnings: ({ key }) => [
     READERS.has(key) &&
-      `if this is the password of ${READERS.get(key)}'s administrator, it is read at the first start only, and minting or revoking later has no effect: change it in ${READERS.get(key)}, as docs/databases/recipes-for-other-services.md shows`,
+      remark(
+        `if this is the password of ${READERS.get(key)}'s administrator, it is read at the first start only, and minting or revoking later has no effect`,
+        `change it in ${READERS.get(key)}, as docs/databases/recipes-for-other-services.md shows`,
+      ),
   ],
 }

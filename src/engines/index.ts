@@ -2,7 +2,9 @@
  * Queries about database operators, used by minting, the Applied condition and `mintonce check`. To support another
  * operator, add a file and a line here.
  */
+
 import type { Failure } from '../core/failure.ts'
+import { type Finding, type Maybe, type Remark, remark, withReason } from '../core/finding.ts'
 import { own } from '../core/json.ts'
 import { ACCOUNT_SET_LABEL } from '../core/labels.ts'
 import { tidy } from '../core/text.ts'
@@ -18,7 +20,6 @@ import {
   type EngineOperator,
   type EngineVerdict,
   type Objects,
-  type Sentence,
   type Stored,
   unknown,
   type Watcher,
@@ -99,7 +100,7 @@ const unreadable = ({ reason }: Failure): EngineVerdict =>
     : unknown('Unreadable', `the operators' objects could not be read (${reason})`)
 
 /** Why the engine would never create this user, if the Secret's format or labels identify the engine. */
-export function rejectedByEngine(username: string, format: NamedFormat, labels: unknown): string | undefined {
+export function rejectedByEngine(username: string, format: NamedFormat, labels: unknown): Remark | undefined {
   const builtIn = formats.get(format.name) === format ? format.name : ''
   for (const { reservedBy, watches } of OPERATORS) {
     const by = reservedBy?.(
@@ -107,7 +108,8 @@ export function rejectedByEngine(username: string, format: NamedFormat, labels: 
       builtIn,
       watches !== undefined && own(labels, watches.label) !== undefined,
     )
-    if (by) return `the username ${JSON.stringify(username)} is reserved by ${by}: choose another name`
+    if (by)
+      return remark(`the username ${JSON.stringify(username)} is reserved by ${by}`, 'choose another name')
   }
   return undefined
 }
@@ -132,23 +134,27 @@ export function formatObstacle(secret: Secret, format: Format) {
 export function engineWarnings(
   secret: Secret,
   declared: Omit<DeclaredSecret, 'secret' | 'format'> & { readonly format: Format },
-): readonly string[] {
+): readonly Finding[] {
   const account = { ...declared, secret, format: declared.format.name }
   const isWatched =
     findWatcher(secret) !== undefined ||
     [FLUX_LABEL, ACCOUNT_SET_LABEL].some((label) => own(secret.metadata.labels, label) !== undefined)
   return OPERATORS.flatMap(({ warnings, watches }) => [
-    ...(warnings?.(account, isWatched) ?? []),
+    ...(warnings?.(account, isWatched) ?? []).map((warning) => withReason('EngineWarning', warning)),
     !isWatched && watches?.format === account.format && askForLabel(watches),
     watches && findWrongLabel(secret, watches),
-  ]).flatMap((remark) => remark || [])
+  ]).flatMap((found) => found || [])
 }
 
-function findWrongLabel({ metadata }: Secret, { operator, label, needsTrue }: Watcher): Sentence {
+function findWrongLabel({ metadata }: Secret, { operator, label, needsTrue }: Watcher): Maybe<Finding> {
   const value = own(metadata.labels, label)
   if (!needsTrue || value === undefined || value === 'true') return undefined
-  return `${operator} does not see this Secret, because its label has the value ${JSON.stringify(value ?? '')}: set the label ${label}: "true"`
+  const message = `${operator} does not see this Secret, because its label has the value ${JSON.stringify(value ?? '')}`
+  return { reason: 'WrongLabel', message, remedy: `set the label ${label}: "true"`, label }
 }
 
-export const askForLabel = ({ operator, label }: Watcher): string =>
-  `if ${operator} reads this Secret, it detects password changes only with the label ${label}: "true"`
+export const askForLabel = ({ operator, label }: Watcher): Finding => ({
+  reason: 'MissingLabel',
+  message: `if ${operator} reads this Secret, it detects password changes only with the label ${label}: "true"`,
+  label,
+})

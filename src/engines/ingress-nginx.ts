@@ -1,5 +1,6 @@
 /** ingress-nginx. It does not report a status. */
 
+import { remark } from '../core/finding.ts'
 import { read } from '../core/shape.ts'
 import type { EngineOperator } from './engine.ts'
 
@@ -15,11 +16,14 @@ export const ingressNginx: EngineOperator = {
     const [name = '', namespace] = setting('auth-secret').split('/').reverse()
     const reference = { field: `${PREFIX}/auth-secret`, name, namespace }
     const findProblem = (key: string) =>
-      (setting('auth-type') !== 'basic' && `needs the annotation ${PREFIX}/auth-type: basic`) ||
+      (setting('auth-type') !== 'basic' && remark(`needs the annotation ${PREFIX}/auth-type: basic`)) ||
       (setting('auth-secret-type') === 'auth-map' &&
-        `takes each key for a username: remove the annotation ${PREFIX}/auth-secret-type`) ||
+        remark('takes each key for a username', `remove the annotation ${PREFIX}/auth-secret-type`)) ||
       (key !== 'auth' &&
-        'reads the key auth: give the Secret the annotation credentials.cozystack.io/htpasswd-key: auth')
+        remark(
+          'reads the key auth',
+          'give the Secret the annotation credentials.cozystack.io/htpasswd-key: auth',
+        ))
     return [{ ...reference, examine: ({ account }) => [{ ...reference, problem: findProblem(account.key) }] }]
   },
 }

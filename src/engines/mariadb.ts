@@ -1,5 +1,6 @@
 /** mariadb-operator 0.38 to 26.6. */
 
+import { remark } from '../core/finding.ts'
 import { NAMED, oncePerList, oncePerObject, read, SECRET_KEY, type Shaped } from '../core/shape.ts'
 import { client, type Engine, judgeSpec, pending, type Reference, reportsFailure, unknown } from './engine.ts'
 import { indexBy } from './lookup.ts'
@@ -72,9 +73,9 @@ const readUser = oncePerObject((object) => {
   const username = spec.name || metadata.name
   const ready = status.conditions.find(({ type }) => type === 'Ready')
   const warning = RESERVED.includes(username)
-    ? `is for "${username}", which MariaDB or its operator uses: choose another name`
+    ? remark(`is for "${username}", which MariaDB or its operator uses`, 'choose another name')
     : (spec.maxUserConnections ?? 0) < 0 &&
-      'is for a user with a negative maxUserConnections, which lets only administrators log in'
+      remark('is for a user with a negative maxUserConnections, which lets only administrators log in')
   return {
     who: `User ${metadata.name}`,
     namespace: metadata.namespace,
@@ -105,8 +106,9 @@ const serverReferences = ({ galera, replication, ...spec }: Shaped<typeof MARIAD
   {
     ...plain('rootPasswordSecretKeyRef', spec.rootPasswordSecretKeyRef),
     advice: 'use passwordHashSecretKeyRef of a User for an administrator, and leave root to the operator',
-    warning:
+    warning: remark(
       'is not watched before mariadb-operator 26.6: minting or revoking later can lock the operator out and leave the old password working',
+    ),
   },
   plain('metrics.passwordSecretKeyRef', spec.metrics.passwordSecretKeyRef),
   plain('galera.replPasswordSecretKeyRef', galera.replPasswordSecretKeyRef),

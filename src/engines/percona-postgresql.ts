@@ -1,5 +1,6 @@
 /** Percona's operator for PostgreSQL. It does not report which password it applied. */
 
+import { remark } from '../core/finding.ts'
 import { read } from '../core/shape.ts'
 import type { EngineOperator, Reference } from './engine.ts'
 
@@ -28,7 +29,8 @@ export const perconaPostgresql: EngineOperator = {
           {
             ...reference,
             problem:
-              key !== KEY && `applies only the key ${KEY} and ignores password changes: set ${SET_KEY}`,
+              key !== KEY &&
+              remark(`applies only the key ${KEY} and ignores password changes`, `set ${SET_KEY}`),
           },
         ],
       }

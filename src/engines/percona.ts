@@ -1,5 +1,7 @@
 /** Percona's operators for MongoDB and XtraDB Cluster. */
+
 import { sha256 } from '#digests'
+import { remark } from '../core/finding.ts'
 import { read, SECRET_KEY } from '../core/shape.ts'
 import { toHex, utf8 } from '../core/text.ts'
 import { applied, cannotWork, type Engine, pending } from './engine.ts'
@@ -11,8 +13,10 @@ const SPEC = {
   secrets: { users: String },
   secretsName: String,
 }
-const SYSTEM_USERS =
-  'is for the system users, and has other keys: name the account Secret in users.passwordSecretRef'
+const SYSTEM_USERS = remark(
+  'is for the system users, and has other keys',
+  'name the account Secret in users.passwordSecretRef',
+)
 /** The default names of MongoDB's system users, which can be renamed. */
 const RESERVED_BY_MONGODB = ['backup', 'clusterAdmin', 'clusterMonitor', 'databaseAdmin', 'userAdmin']
 const RESERVED_BY_XTRADB = ['monitor', 'operator', 'proxyadmin', 'replication', 'root', 'xtrabackup']
@@ -33,11 +37,11 @@ export const percona: Engine = {
         username: name,
         takes: ['plaintext'],
         problem:
-          (db === '$external' && 'is ignored with db: $external') ||
-          (isMongo && roles.length === 0 && 'is ignored for a user without roles: add one'),
+          (db === '$external' && remark('is ignored with db: $external')) ||
+          (isMongo && roles.length === 0 && remark('is ignored for a user without roles', 'add one')),
         warning:
           (isMongo ? RESERVED_BY_MONGODB : RESERVED_BY_XTRADB).includes(name) &&
-          `is ignored for the system user "${name}": choose another name`,
+          remark(`is ignored for the system user "${name}"`, 'choose another name'),
       })),
       { field: 'secrets.users', name: secrets.users, problem: SYSTEM_USERS },
       { field: 'secretsName', name: secretsName, problem: SYSTEM_USERS },

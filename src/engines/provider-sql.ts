@@ -1,5 +1,6 @@
 /** Crossplane's provider-sql: a PostgreSQL Role and a MySQL User. It does not report which password it applied. */
 
+import { remark } from '../core/finding.ts'
 import { NAMED, read, SECRET_KEY } from '../core/shape.ts'
 import type { EngineOperator } from './engine.ts'
 
@@ -38,7 +39,10 @@ export const providerSql: EngineOperator = {
           : { takes: ['plaintext'] }),
         problem:
           (copy === '' || copy === name) &&
-          'is read only once, so provider-sql ignores all later password changes: set writeConnectionSecretToRef to another Secret',
+          remark(
+            'is read only once, so provider-sql ignores all later password changes',
+            'set writeConnectionSecretToRef to another Secret',
+          ),
       },
     ]
   },

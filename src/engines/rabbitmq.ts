@@ -1,7 +1,8 @@
 /** RabbitMQ's Messaging Topology Operator 1.20. It does not report which password it applied. */
+import { type Maybe, prefix, type Remark, remark } from '../core/finding.ts'
 import { own } from '../core/json.ts'
 import { NAMED, read } from '../core/shape.ts'
-import type { DeclaredSecret, EngineOperator, Sentence } from './engine.ts'
+import type { DeclaredSecret, EngineOperator } from './engine.ts'
 
 const OPERATOR = "RabbitMQ's topology operator"
 const LABEL = 'rabbitmq.com/topology-operator'
@@ -16,7 +17,7 @@ export const rabbitmq: EngineOperator = {
 
   warnings(account) {
     const problem = own(account.secret.metadata.labels, LABEL) !== undefined && findKeyProblem(account)
-    return [problem && `a User of ${OPERATOR} ${problem}`]
+    return [problem && prefix(`a User of ${OPERATOR}`, problem)]
   },
 
   references({ spec }) {
@@ -26,22 +27,26 @@ export const rabbitmq: EngineOperator = {
   },
 }
 
-const findProblem = (account: DeclaredSecret): Sentence =>
-  findKeyProblem(account) || (!own(account.secret.data, 'username') && 'needs the key username in the Secret')
+const findProblem = (account: DeclaredSecret): Maybe<Remark> =>
+  findKeyProblem(account) ||
+  (!own(account.secret.data, 'username') && remark('needs the key username in the Secret'))
 
 /**
  * Returns a problem if the operator would not read the value correctly from its key. It reads `passwordHash` if that
  * key exists, even if it is empty. Otherwise it reads `password`.
  */
-function findKeyProblem({ secret, format, key }: DeclaredSecret): Sentence {
+function findKeyProblem({ secret, format, key }: DeclaredSecret): Maybe<Remark> {
   if (format === FORMAT)
     return (
       key !== HASH_KEY &&
-      `${key === 'password' ? 'takes a hash under the key password for the password itself' : `ignores the key ${key}`}: set ${ANNOTATION}: ${HASH_KEY}`
+      remark(
+        `${key === 'password' ? 'takes a hash under the key password for the password itself' : `ignores the key ${key}`}`,
+        `set ${ANNOTATION}: ${HASH_KEY}`,
+      )
     )
-  if (key !== 'password') return `reads plaintext only from the key password: remove ${ANNOTATION}`
+  if (key !== 'password') return remark('reads plaintext only from the key password', `remove ${ANNOTATION}`)
   return (
     own(secret.data, HASH_KEY) !== undefined &&
-    `ignores all password changes while the Secret has the key ${HASH_KEY}: remove that key`
+    remark(`ignores all password changes while the Secret has the key ${HASH_KEY}`, 'remove that key')
   )
 }

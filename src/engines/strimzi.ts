@@ -1,5 +1,6 @@
 /** Strimzi's user operator 1.2, for Kafka. It does not accept hashes or report which password it applied. */
 
+import { remark } from '../core/finding.ts'
 import { read, SECRET_KEY } from '../core/shape.ts'
 import type { EngineOperator } from './engine.ts'
 
@@ -21,7 +22,8 @@ export const strimzi: EngineOperator = {
     const { metadata, spec } = read(USER, object)
     const { type, password } = spec.authentication
     const reference = { field: 'authentication.password', ...password.valueFrom.secretKeyRef }
-    if (type !== SCRAM) return [{ ...reference, problem: `is ignored: set authentication.type: ${SCRAM}` }]
+    if (type !== SCRAM)
+      return [{ ...reference, problem: remark('is ignored', `set authentication.type: ${SCRAM}`) }]
 
     const isPaused = metadata.annotations[PAUSE].toLowerCase() === 'true'
     return [
@@ -30,7 +32,8 @@ export const strimzi: EngineOperator = {
         username: metadata.name,
         takes: ['plaintext'],
         warning:
-          isPaused && `ignores all password changes while it is paused: remove the annotation ${PAUSE}`,
+          isPaused &&
+          remark('ignores all password changes while it is paused', `remove the annotation ${PAUSE}`),
         delay: { why: 'Strimzi reads the Secret only every 2 minutes', settleSeconds: 150 },
       },
     ]

@@ -2,6 +2,7 @@
  * Describes how Traefik 3 reads account Secrets. `mintonce check` uses this to validate a Middleware, and the mint
  * service to warn about a Secret that Traefik would misread. Traefik does not report a status.
  */
+import { remark } from '../core/finding.ts'
 import { own } from '../core/json.ts'
 import { read } from '../core/shape.ts'
 import type { DeclaredSecret, EngineOperator, Reference } from './engine.ts'
@@ -20,10 +21,10 @@ export const traefik: EngineOperator = {
     account.secret.type === BASIC_AUTH &&
       ['bcrypt', 'apr1', 'sha512-crypt', 'htpasswd-sha1'].includes(account.format) &&
       !isWatched &&
-      `${HASH_WOULD_LOG_IN}: for a web server, ${USE_HTPASSWD}`,
+      remark(HASH_WOULD_LOG_IN, `for a web server, ${USE_HTPASSWD}`),
     account.isHtpasswd &&
       hasOtherKeys(account) &&
-      `the Secret has keys other than ${account.key}, and Traefik accepts exactly one`,
+      remark(`the Secret has keys other than ${account.key}, and Traefik accepts exactly one`),
   ],
 
   references({ spec }) {
@@ -43,12 +44,12 @@ function basicAuthNeeds(account: DeclaredSecret): Pick<Reference, 'takes' | 'adv
     return {
       takes: ['plaintext'],
       advice: USE_HTPASSWD,
-      problem: !own(secret.data, 'username') && 'needs the key username in the Secret',
+      problem: !own(secret.data, 'username') && remark('needs the key username in the Secret'),
     }
-  if (!isHtpasswd) return { problem: `needs an htpasswd file: ${USE_HTPASSWD}` }
+  if (!isHtpasswd) return { problem: remark('needs an htpasswd file', USE_HTPASSWD) }
   return {
     takes: ['bcrypt', 'apr1', 'htpasswd-sha1'],
-    problem: hasOtherKeys(account) && `accepts exactly one key: remove the keys other than ${key}`,
+    problem: hasOtherKeys(account) && remark('accepts exactly one key', `remove the keys other than ${key}`),
   }
 }
 

@@ -1,5 +1,6 @@
 /** Pods, and the objects that create them. Most are clients, which need the password itself. */
 
+import { remark } from '../core/finding.ts'
 import { read } from '../core/shape.ts'
 import { WORKLOAD_KINDS } from '../k8s/pods/kinds.ts'
 import { listSecretReferences, type SecretReference } from '../k8s/pods/secret-references.ts'
@@ -30,6 +31,6 @@ function toReference(reference: SecretReference): Reference {
   if (reference.via === 'envFrom') return { ...secret, field: 'envFrom' }
   const warning =
     reference.volume.mounts.some(hasSubPath) &&
-    'is mounted with subPath, so a running pod never sees password changes: mount the whole volume'
+    remark('is mounted with subPath, so a running pod never sees password changes', 'mount the whole volume')
   return { ...secret, field: `volume ${reference.volume.name}`, warning, delay: KUBELET }
 }

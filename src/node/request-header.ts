@@ -3,17 +3,19 @@
  * publishes its `--requestheader-*` flags. They tell `auth/front-proxy.ts` which client certificate identifies
  * kube-apiserver, and which headers name the user. `mintonce doctor` runs the same validation.
  */
+
 import type { X509Certificate } from 'node:crypto'
 import type { RequestHeaderConfig } from '../auth/front-proxy.ts'
 import { FRONT_PROXY_CA, FRONT_PROXY_NAMES, type FrontProxyPins } from '../config/tls.ts'
 import type { Log } from '../core/deps.ts'
+import { type Remark, remark, toSentence } from '../core/finding.ts'
 import { parseJson, textAt, textsOf } from '../core/json.ts'
 import type { Kube } from '../k8s/kube.ts'
 import { isLastIntermediate, parseBundle } from './tls.ts'
 
 export type ParsedRequestHeader =
   | { readonly ok: true; readonly config: RequestHeaderConfig }
-  | { readonly ok: false; readonly problems: readonly string[] }
+  | { readonly ok: false; readonly problems: readonly Remark[] }
 
 const AUTHORITY = 'requestheader-client-ca-file'
 const CLIENT_AUTHORITY = 'client-ca-file'
@@ -26,7 +28,7 @@ const HEADER_NAME = /^[!#$%&'*+.^_`|~0-9A-Za-z-]+$/
  * only narrow what the cluster trusts.
  */
 export function parseRequestHeader(data: unknown, pins: FrontProxyPins): ParsedRequestHeader {
-  const problems: string[] = []
+  const problems: Remark[] = []
   const config = {
     authority: readAuthority(data, pins.fingerprints, problems),
     userAuthority: textIn(data, CLIENT_AUTHORITY),
@@ -36,32 +38,38 @@ export function parseRequestHeader(data: unknown, pins: FrontProxyPins): ParsedR
     groupHeaders: readHeaders(data, 'requestheader-group-headers', problems),
     extraHeaderPrefixes: readHeaders(data, 'requestheader-extra-headers-prefix', problems),
   }
-  if (config.usernameHeaders.length === 0) problems.push('requestheader-username-headers: is empty')
+  if (config.usernameHeaders.length === 0) problems.push(remark('requestheader-username-headers: is empty'))
   return problems.length === 0 ? { ok: true, config } : { ok: false, problems }
 }
 
-function readNames(data: unknown, pinned: readonly string[], problems: string[]): readonly string[] {
+function readNames(data: unknown, pinned: readonly string[], problems: Remark[]): readonly string[] {
   const allowed = readTexts(data, ALLOWED_NAMES, problems)
   if (allowed.length === 0 && pinned.length === 0) {
     problems.push(
-      `${ALLOWED_NAMES}: is empty, so every certificate from that CA could act as any user: set ${FRONT_PROXY_NAMES} to the common name of the API server's --proxy-client-cert-file`,
+      remark(
+        `${ALLOWED_NAMES}: is empty, so every certificate from that CA could act as any user`,
+        `set ${FRONT_PROXY_NAMES} to the common name of the API server's --proxy-client-cert-file`,
+      ),
     )
   }
   if (allowed.length === 0 || pinned.length === 0) return [...allowed, ...pinned]
   const names = allowed.filter((name) => pinned.includes(name))
   if (names.length === 0) {
     problems.push(
-      `${ALLOWED_NAMES}: has none of the names in ${FRONT_PROXY_NAMES}: remove that setting, or choose from ${JSON.stringify(allowed)}`,
+      remark(
+        `${ALLOWED_NAMES}: has none of the names in ${FRONT_PROXY_NAMES}`,
+        `remove that setting, or choose from ${JSON.stringify(allowed)}`,
+      ),
     )
   }
   return names
 }
 
-function readAuthority(data: unknown, pinned: readonly string[], problems: string[]): string {
+function readAuthority(data: unknown, pinned: readonly string[], problems: Remark[]): string {
   const text = textIn(data, AUTHORITY)
   const bundle = parseBundle(text)
   if (bundle.length === 0) {
-    problems.push(`${AUTHORITY}: ${text === '' ? 'is empty' : 'must be certificates in PEM'}`)
+    problems.push(remark(`${AUTHORITY}: ${text === '' ? 'is empty' : 'must be certificates in PEM'}`))
     return ''
   }
   const forUsers = parseBundle(textIn(data, CLIENT_AUTHORITY))
@@ -75,10 +83,13 @@ function readAuthority(data: unknown, pinned: readonly string[], problems: strin
     isAmong(pinned.length === 0 && !isLastIntermediate(ca, bundle) ? forUsers : aboveUsers, ca)
   const remedy = describePins(bundle.filter((ca) => !isAmong(aboveUsers, ca)))
   if (chosen.length === 0) {
-    problems.push(`${AUTHORITY}: has none of the certificates in ${FRONT_PROXY_CA}: ${remedy}`)
+    problems.push(remark(`${AUTHORITY}: has none of the certificates in ${FRONT_PROXY_CA}`, remedy))
   } else if (chosen.some(isShared)) {
     problems.push(
-      `${AUTHORITY}: is also in ${CLIENT_AUTHORITY}, or has signed a CA there, so a user's certificate could act as any user: ${remedy}`,
+      remark(
+        `${AUTHORITY}: is also in ${CLIENT_AUTHORITY}, or has signed a CA there, so a user's certificate could act as any user`,
+        remedy,
+      ),
     )
   }
   return chosen.join('')
@@ -101,20 +112,21 @@ function describePins(separate: readonly X509Certificate[]): string {
 }
 
 /** Reads a JSON list of strings. A missing key is an empty list. */
-function readTexts(values: unknown, key: string, problems: string[]): readonly string[] {
+function readTexts(values: unknown, key: string, problems: Remark[]): readonly string[] {
   const text = textIn(values, key)
   if (text === '') return []
   const parsed = parseJson(text)
   const texts = textsOf(parsed)
   if (!Array.isArray(parsed) || texts.length < parsed.length || texts.includes('')) {
-    problems.push(`${key}: must be a JSON list of strings`)
+    problems.push(remark(`${key}: must be a JSON list of strings`))
   }
   return texts
 }
 
-function readHeaders(values: unknown, key: string, problems: string[]): readonly string[] {
+function readHeaders(values: unknown, key: string, problems: Remark[]): readonly string[] {
   const names = readTexts(values, key, problems)
-  if (!names.every((name) => HEADER_NAME.test(name))) problems.push(`${key}: must be names of HTTP headers`)
+  if (!names.every((name) => HEADER_NAME.test(name)))
+    problems.push(remark(`${key}: must be names of HTTP headers`))
   return names.map((name) => name.toLowerCase())
 }
 
@@ -151,13 +163,14 @@ export function createRequestHeaderReader({ kube, log, pins }: ReaderOptions): R
         return []
       }
       const parsed = parseRequestHeader(answer.value, pins)
+      const problems = parsed.ok ? [] : parsed.problems.map(toSentence)
       const text = JSON.stringify(parsed)
       if (known?.text !== text) {
         known = { text, config: parsed.ok ? parsed.config : undefined }
         if (parsed.ok) log('info', 'request_header_read', { allowedNames: parsed.config.allowedNames })
-        else log('error', 'request_header_refused', { problems: parsed.problems })
+        else log('error', 'request_header_refused', { problems })
       }
-      return parsed.ok ? [] : parsed.problems
+      return problems
     },
   }
 }

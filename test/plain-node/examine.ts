@@ -1,15 +1,15 @@
 /** Runs the checks of `mintonce doctor` in this process, and records what it asked and said. */
 import { examine } from '../../src/cli/doctor/doctor.ts'
-import type { Finding } from '../../src/cli/doctor/finding.ts'
+import type { ReportedFinding } from '../../src/cli/doctor/finding.ts'
 import { openKubeconfig } from '../../src/k8s/node-kubeconfig.ts'
 
 export function startDoctor() {
   const { KUBECONFIG: path = '' } = process.env
-  const reports: Finding[] = []
+  const reports: ReportedFinding[] = []
   const requests = new Set<string>()
 
   /** The findings that are not ok. */
-  async function complaints(namespace?: string, as?: string): Promise<readonly Finding[]> {
+  async function complaints(namespace?: string, as?: string): Promise<readonly ReportedFinding[]> {
     const { fetch } = await openKubeconfig({ path, impersonate: { as } })
     const findings = await examine((request) => {
       requests.add(request.method === 'GET' ? 'GET' : `${request.method} ${new URL(request.url).pathname}`)

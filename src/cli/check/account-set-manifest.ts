@@ -1,5 +1,7 @@
 /** Reads the manifest of an AccountSet, and finds the problems that it has by itself. */
+
 import { checksCertificate } from '../../core/client-tls.ts'
+import { collect, type Finding, finding, type Maybe } from '../../core/finding.ts'
 import { type Json, textAt } from '../../core/json.ts'
 import { read, type Shaped } from '../../core/shape.ts'
 import { teamCredential } from '../../credentials/team/names.ts'
@@ -9,9 +11,10 @@ import { listCredentials } from '../../k8s/crds/account-set.ts'
 import { ACCOUNT_SET_SPEC, type ACCOUNT_SPEC } from '../../k8s/crds/generated/account-set-shapes.ts'
 import { findRejections } from '../shared/manifests/crd/validate.ts'
 import { hasPlaceholder } from '../shared/manifests/placeholder.ts'
-import { distinct, quote } from '../shared/manifests/sentences.ts'
+import { quote } from '../shared/manifests/sentences.ts'
 import { asFinished } from './draft/draft.ts'
 import { readNamespace } from './namespaces.ts'
+import { invalid } from './outcome.ts'
 
 type Account = Shaped<typeof ACCOUNT_SPEC>
 
@@ -69,10 +72,10 @@ export function readAccountSet(object: Json, { known, isPatch } = asFinished(obj
     credential: teamCredential({ set: name, name: team.name }),
     accountSet: name,
   }))
-  const problems = distinct([
-    ...findRejections('AccountSet', known, isPatch),
-    ...findPrivilegeProblems(spec.server.engine, 'spec.accounts', spec.accounts),
-    ...findPrivilegeProblems(spec.server.engine, 'spec.teams', spec.teams),
+  const problems = collect([
+    ...invalid(findRejections('AccountSet', known, isPatch)),
+    ...invalid(findPrivilegeProblems(spec.server.engine, 'spec.accounts', spec.accounts)),
+    ...invalid(findPrivilegeProblems(spec.server.engine, 'spec.teams', spec.teams)),
     ...findDuplicates(users, 'credential', 'choose another name'),
     ...findDuplicates(users, 'username', 'choose another name or username'),
   ])
@@ -111,10 +114,10 @@ function findDuplicates(
   users: readonly DeclaredUser[],
   field: 'credential' | 'username',
   advice: string,
-): readonly Sentence[] {
+): readonly Maybe<Finding>[] {
   return [...Map.groupBy(users, (user) => user[field])].map(
     ([value, same]) =>
       new Set(same.map((user) => user.account)).size > 1 &&
-      `spec.accounts: two accounts have the ${field} ${quote(value)}: ${advice}`,
+      finding('DuplicateAccount', `spec.accounts: two accounts have the ${field} ${quote(value)}`, advice),
   )
 }

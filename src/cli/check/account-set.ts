@@ -1,13 +1,13 @@
 /** Checks an AccountSet against the other objects in the input, and a Login against the AccountSets. */
+import { collect, type Finding, finding, type Maybe, withReason } from '../../core/finding.ts'
 import { at } from '../../core/json.ts'
 import { SECRET_SUFFIX } from '../../credentials/naming.ts'
 import { warnOfDatabaseName } from '../../databases/access.ts'
 import { warnOfBroadRole } from '../../databases/broad-roles.ts'
 import { roleNameOf } from '../../databases/level-role-names.ts'
-import type { Sentence } from '../../engines/engine.ts'
 import { hasTwoUsers } from '../../k8s/crds/account-set.ts'
 import { mayEqual } from '../shared/manifests/placeholder.ts'
-import { distinct, quote } from '../shared/manifests/sentences.ts'
+import { quote } from '../shared/manifests/sentences.ts'
 import { warnOfAccessScope } from './access-scope.ts'
 import { type AccountSetManifest, type DeclaredUser, holdsAdoptedPassword } from './account-set-manifest.ts'
 import { warnOfAdminRotation } from './admin-rotation.ts'
@@ -24,9 +24,13 @@ import { warnOfTunnel } from './tunnel.ts'
 export function checkAccountSet(set: AccountSetManifest, input: Input): Outcome {
   if (set.problems.length > 0) return failed(set.problems)
   const { server, accounts, teams } = set.spec
-  const problems = distinct([
+  const problems = collect([
     server.adminSecret.endsWith(SECRET_SUFFIX) &&
-      "spec.server.adminSecret names an account Secret, whose verifier cannot log in: name a Login's Secret",
+      finding(
+        'UnusableAdminSecret',
+        'spec.server.adminSecret names an account Secret, whose verifier cannot log in',
+        "name a Login's Secret",
+      ),
     ...[...set.users, ...set.teams].map((each) => findSecretManifest(each, input)),
   ])
   if (problems.length > 0) return failed(problems)
@@ -38,10 +42,13 @@ export function checkAccountSet(set: AccountSetManifest, input: Input): Outcome 
   return {
     problems: [],
     summary: summarize(set),
-    warnings: distinct([
-      ...withoutRole.map(
-        ({ name }) =>
-          `account ${name} has two users and no role, so PostgreSQL denies each the tables that the other creates: set role to the owner of the tables, or use access`,
+    warnings: collect([
+      ...withoutRole.map(({ name }) =>
+        finding(
+          'NoSharedRole',
+          `account ${name} has two users and no role, so PostgreSQL denies each the tables that the other creates`,
+          'set role to the owner of the tables, or use access',
+        ),
       ),
       ...accounts.map(warnOfAdoptedPair),
       ...teams.map(warnOfNoPrivileges),
@@ -51,9 +58,9 @@ export function checkAccountSet(set: AccountSetManifest, input: Input): Outcome 
       ...(server.engine === 'postgresql' ? teams.flatMap((each) => warnOfBroadRoles('team', each)) : []),
       // In a cluster, such a user may have been granted its privileges manually.
       ...(input.isLive ? [] : accounts.map(warnOfAccountWithoutPrivileges)),
-      warnOfDatabaseName(server.database, 'spec.server.database'),
+      withReason('DatabasePattern', warnOfDatabaseName(server.database, 'spec.server.database')),
       ...server.additionalDatabases.map((name) =>
-        warnOfDatabaseName(name, 'spec.server.additionalDatabases'),
+        withReason('DatabasePattern', warnOfDatabaseName(name, 'spec.server.additionalDatabases')),
       ),
       ...warnOfAccessScope(set),
       ...warnOfPooler(set),
@@ -89,21 +96,29 @@ type Team = AccountSetManifest['spec']['teams'][number]
 const hasPrivileges = ({ access, role, memberOf, privileges }: Team | DeclaredUser['account']): boolean =>
   [access, role, memberOf, privileges].some(({ length }) => length > 0)
 
-const warnOfNoPrivileges = (team: Team): Sentence =>
+const warnOfNoPrivileges = (team: Team): Maybe<Finding> =>
   !hasPrivileges(team) &&
-  `team ${team.name} has no privileges, so its members cannot read any table: set access, such as access: read`
+  finding(
+    'NoPrivileges',
+    `team ${team.name} has no privileges, so its members cannot read any table`,
+    'set access, such as access: read',
+  )
 
 /** Warns about an account without privileges, unless it adopts a user, which keeps the privileges that it has. */
-const warnOfAccountWithoutPrivileges = (account: DeclaredUser['account']): Sentence =>
+const warnOfAccountWithoutPrivileges = (account: DeclaredUser['account']): Maybe<Finding> =>
   !account.adopt &&
   !hasPrivileges(account) &&
-  `account ${account.name} has no privileges, so it cannot read any table until you grant them manually: set access, such as access: read`
+  finding(
+    'NoPrivileges',
+    `account ${account.name} has no privileges, so it cannot read any table until you grant them manually`,
+    'set access, such as access: read',
+  )
 
 /**
  * Warns if a Login rotates the admin Secret on a schedule, and nothing in the input applies the new password. The Login
  * controller cannot read AccountSets, so nothing would stop this rotation.
  */
-function warnOfRotatedAdminSecret({ spec, namespace }: AccountSetManifest, input: Input): Sentence {
+function warnOfRotatedAdminSecret({ spec, namespace }: AccountSetManifest, input: Input): Maybe<Finding> {
   const [login] = input.loginsBySecret(spec.server.adminSecret, namespace, 1)
   if (!login?.spec.rotation.schedule) return undefined
   const hasApplier = login.accounts.some(
@@ -111,39 +126,51 @@ function warnOfRotatedAdminSecret({ spec, namespace }: AccountSetManifest, input
   )
   return (
     !hasApplier &&
-    `Login ${quote(login.name)} rotates the admin Secret on a schedule, which locks the operator out unless the server applies each new password: see "If a Login delivers the admin Secret" in docs/operations/compromised-admin-credentials.md`
+    finding(
+      'RotatedAdminSecret',
+      `Login ${quote(login.name)} rotates the admin Secret on a schedule, which locks the operator out unless the server applies each new password`,
+      'see "If a Login delivers the admin Secret" in docs/operations/compromised-admin-credentials.md',
+    )
   )
 }
 
-function warnOfAdoptedPair(account: DeclaredUser['account']): Sentence {
+function warnOfAdoptedPair(account: DeclaredUser['account']): Maybe<Finding> {
   const user = account.username || account.name
   return (
     account.adopt &&
     hasTwoUsers(account) &&
-    `account ${account.name} adopts the users ${user}-a and ${user}-b, and not ${user}: see docs/import/migrating-manually.md`
+    finding(
+      'AdoptedPair',
+      `account ${account.name} adopts the users ${user}-a and ${user}-b, and not ${user}`,
+      'see docs/import/migrating-manually.md',
+    )
   )
 }
 
 function warnOfBroadRoles(
   kind: 'account' | 'team',
   { name, role, memberOf }: Pick<DeclaredUser['account'], 'name' | 'role' | 'memberOf'>,
-): readonly Sentence[] {
+): readonly Maybe<Finding>[] {
   return [role, ...memberOf].map((each) => {
     const warning = warnOfBroadRole(each)
-    return warning && `${kind} ${name}: ${warning}`
+    return warning && finding('BroadRole', `${kind} ${name}: ${warning}`)
   })
 }
 
 function findSecretManifest(
   { credential, namespace }: Pick<DeclaredUser, 'credential' | 'namespace'>,
   input: Input,
-): Sentence {
+): Maybe<Finding> {
   const name = credential + SECRET_SUFFIX
   // A Secret with a UID was read from a cluster.
   const hasManifest = input.secrets(name, namespace).some(({ object }) => !at(object, 'metadata', 'uid'))
   return (
     hasManifest &&
-    `the input has a manifest of Secret "${name}", which the operator must create itself: remove that manifest, or choose another account name`
+    finding(
+      'SecretInManifests',
+      `the input has a manifest of Secret "${name}", which the operator must create itself`,
+      'remove that manifest, or choose another account name',
+    )
   )
 }
 
@@ -151,22 +178,34 @@ function findSecretManifest(
  * Warns if the Login in `deliverTo` does not list this Credential, or looks for it in another namespace. This is not an
  * error, because while an account is added or renamed, its Login does not list it yet.
  */
-function findUnlisted({ credential, namespace, account }: DeclaredUser, input: Input): Sentence {
+function findUnlisted({ credential, namespace, account }: DeclaredUser, input: Input): Maybe<Finding> {
   if (holdsAdoptedPassword({ credential, account })) return undefined
   const [loginNamespace, name = ''] = account.deliverTo.split('/')
   const [login] = input.loginsByName(name, loginNamespace, 1)
   if (!login) return undefined
   const where = `account ${account.name} names Login "${account.deliverTo}"`
   if (!login.accounts.some((listed) => mayEqual(listed, credential)))
-    return `${where}, which does not list ${credential}: add it to spec.credentials.names`
+    return finding(
+      'NotListed',
+      `${where}, which does not list ${credential}`,
+      'add it to spec.credentials.names',
+    )
   return (
     !mayBeSame(namespace, login.accountNamespace ?? loginNamespace) &&
-    `${where}, which looks in another namespace: set its spec.credentials.namespace to ${namespace}`
+    finding(
+      'NotListed',
+      `${where}, which looks in another namespace`,
+      `set its spec.credentials.namespace to ${namespace}`,
+    )
   )
 }
 
 /** The problem of one of a Login's accounts, if an AccountSet in the input should have it. */
-export function findDeclarationProblem(login: LoginManifest, credential: string, input: Input): Sentence {
+export function findDeclarationProblem(
+  login: LoginManifest,
+  credential: string,
+  input: Input,
+): Maybe<Finding> {
   const namespace = login.accountNamespace
   // If the account Secret is in the input, `findConsentProblem` checks which Login it names.
   if (input.secrets(credential + SECRET_SUFFIX, namespace, 1).length > 0) return undefined
@@ -176,11 +215,19 @@ export function findDeclarationProblem(login: LoginManifest, credential: string,
     const [first] = input.declaredUsers(`${credential}-a`, namespace, 1)
     return (
       first &&
-      `account ${first.account.name} of AccountSet ${quote(first.accountSet)} has two ${first.account.dualPassword ? 'passwords' : 'users'}: use ${credential}-a and ${credential}-b in spec.credentials.names`
+      finding(
+        'WrongCredentialName',
+        `account ${first.account.name} of AccountSet ${quote(first.accountSet)} has two ${first.account.dualPassword ? 'passwords' : 'users'}`,
+        `use ${credential}-a and ${credential}-b in spec.credentials.names`,
+      )
     )
   }
   return (
     !users.some(({ account }) => isNamedBy(login, account.deliverTo)) &&
-    `account ${user.account.name} of AccountSet ${quote(user.accountSet)} does not name this Login: set its deliverTo to ${fullName(login, 'NAMESPACE')}`
+    finding(
+      'NoConsent',
+      `account ${user.account.name} of AccountSet ${quote(user.accountSet)} does not name this Login`,
+      `set its deliverTo to ${fullName(login, 'NAMESPACE')}`,
+    )
   )
 }

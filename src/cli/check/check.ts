@@ -3,6 +3,7 @@
  * *subject* is an object that is checked. *Related* objects, such as workloads, are only context for those checks. A
  * *definition* is an ApplicationDefinition, and a *template* is a CredentialTemplate.
  */
+import { collect, finding, toSentence } from '../../core/finding.ts'
 import type { Json } from '../../core/json.ts'
 import type { Webhooks } from '../../definitions/webhook.ts'
 import {
@@ -12,7 +13,6 @@ import {
   readAll,
   readFiles,
 } from '../shared/manifests/files.ts'
-import { distinct } from '../shared/manifests/sentences.ts'
 import { checkAccountSet } from './account-set.ts'
 import { isAccountSet } from './account-set-manifest.ts'
 import { checkDefinition, indexForCheck } from './definition.ts'
@@ -65,8 +65,8 @@ export async function checkFiles(options: CheckOptions): Promise<0 | 1 | 2> {
   function report(subject: Found, { problems, summary, warnings }: Outcome): void {
     const where = locate(subject)
     if (summary) print(`${where}: ok: ${summary}`)
-    for (const warning of warnings) print(`${where}: warning: ${warning}`)
-    for (const problem of problems) printError(`${where}: ${problem}`)
+    for (const warning of warnings) print(`${where}: warning: ${toSentence(warning)}`)
+    for (const problem of problems) printError(`${where}: ${toSentence(problem)}`)
     if (problems.length > 0) code = 1
   }
 
@@ -83,7 +83,7 @@ export async function checkFiles(options: CheckOptions): Promise<0 | 1 | 2> {
   const templates = read.filter(({ object }) => isTemplate(object))
   for (const each of [...templates, ...secretsToCheck(read), ...accountSets, ...logins]) {
     const outcome = checkObject(each, input)
-    report(each, { ...outcome, warnings: distinct([...warnOfDraft(each.draft), ...outcome.warnings]) })
+    report(each, { ...outcome, warnings: collect([...warnOfDraft(each.draft), ...outcome.warnings]) })
   }
 
   // A cluster has many releases without accounts, so they are a problem only if `--release` has no others.
@@ -95,12 +95,12 @@ export async function checkFiles(options: CheckOptions): Promise<0 | 1 | 2> {
     : []
   for (const each of amongFiles) {
     const why = whySkipped(each)
-    if (why) print(`${locate(each)}: skipped: ${why}`)
+    if (why) print(`${locate(each)}: skipped: ${toSentence(why)}`)
     else report(each, await checkReleaseDraft(each.object, definitions, input))
   }
   for (const each of releases) {
     const why = isAnyShown && whySkipped(each)
-    if (why) print(`${locate(each)}: skipped: ${why}`)
+    if (why) print(`${locate(each)}: skipped: ${toSentence(why)}`)
     else report(each, await checkRelease(each.object, definitions, input, print))
   }
   return code
@@ -156,9 +156,13 @@ function excusePlaceholder({ object }: Read, outcome: Outcome): Outcome {
   const paths = readDraft(object).placeholders.filter((path) =>
     /^(metadata\.name|spec\.credentials)/.test(path),
   )
-  const path = paths.find((each) => withDots(problem ?? '').startsWith(`${withDots(each)}: `))
+  const path = paths.find((each) => withDots(each) === withDots(problem?.subject ?? ''))
   if (path === undefined) return outcome
-  const warning = `${path} still has a placeholder, so the check stopped there: check the rendered or decrypted manifest too`
+  const warning = finding(
+    'Placeholder',
+    `${path} still has a placeholder, so the check stopped there`,
+    'check the rendered or decrypted manifest too',
+  )
   return { problems: [], warnings: [warning] }
 }
 

@@ -1,4 +1,5 @@
 /** Checks that an account and its Login reference each other. */
+import { type Finding, finding, type Maybe } from '../../core/finding.ts'
 import { textAt } from '../../core/json.ts'
 import { ACCOUNT_SET_LABEL } from '../../core/labels.ts'
 import { credentialNamedBy, SECRET_SUFFIX } from '../../credentials/naming.ts'
@@ -9,7 +10,6 @@ import {
   readDeliverTo,
   readTemplateConsent,
 } from '../../credentials/secret/consent.ts'
-import type { Sentence } from '../../engines/engine.ts'
 import type { Secret } from '../../k8s/objects.ts'
 import { metadataOf } from '../shared/manifests/files.ts'
 import { mayEqual } from '../shared/manifests/placeholder.ts'
@@ -41,14 +41,18 @@ export function findNamedLogin(secret: Secret, input: Input): string | undefined
 }
 
 /** The problem of one of a Login's accounts, if its Secret is in the input. */
-export function findConsentProblem(login: LoginManifest, account: string, input: Input): Sentence {
+export function findConsentProblem(login: LoginManifest, account: string, input: Input): Maybe<Finding> {
   const secrets = input
     .secrets(account + SECRET_SUFFIX, login.accountNamespace)
     .map(({ object }) => toSecret(object))
   const isOfTeam =
     secrets.some(belongsToTeam) || input.declaredTeams(account, login.accountNamespace, 1).length > 0
   if (isOfTeam)
-    return `${account} belongs to a team, whose passwords are for people and expire: add an entry with "deliverTo: ${fullName(login, 'NAMESPACE')}" to spec.accounts of the AccountSet, and name its Credentials here`
+    return finding(
+      'TeamAccount',
+      `${account} belongs to a team, whose passwords are for people and expire`,
+      `add an entry with "deliverTo: ${fullName(login, 'NAMESPACE')}" to spec.accounts of the AccountSet, and name its Credentials here`,
+    )
   const [first] = secrets
   const named = secrets.map((each) => findNamedLogin(each, input))
   if (!first || named.some((deliverTo) => deliverTo === undefined || isNamedBy(login, deliverTo)))
@@ -57,30 +61,46 @@ export function findConsentProblem(login: LoginManifest, account: string, input:
   // The operator would undo a change of the annotation.
   const accountSet = textAt(first.metadata.labels, ACCOUNT_SET_LABEL)
   if (accountSet)
-    return `${secret} does not name this Login: use another account, or set its deliverTo to ${fullName(login, 'NAMESPACE')} in AccountSet ${quote(accountSet)}`
+    return finding(
+      'NoConsent',
+      `${secret} does not name this Login`,
+      `use another account, or set its deliverTo to ${fullName(login, 'NAMESPACE')} in AccountSet ${quote(accountSet)}`,
+    )
   const annotation = `the annotation "${DELIVER_TO}: ${fullName(login, 'NAMESPACE')}"`
   const [other] = named
   const template = `CredentialTemplate "${account}"`
   const hasTemplate = belongsToTemplate({ ...first })
   if (!other)
     return hasTemplate
-      ? `${template} does not name this Login: add ${annotation} to the template, because Cozystack drops it from the Secret`
-      : `${secret} does not name this Login: add ${annotation} to it`
+      ? finding(
+          'NoConsent',
+          `${template} does not name this Login`,
+          `add ${annotation} to the template, because Cozystack drops it from the Secret`,
+        )
+      : finding('NoConsent', `${secret} does not name this Login`, `add ${annotation} to it`)
   const isOnTemplate = findConsentingTemplate(first) !== undefined
   const takeOver =
     hasTemplate && !isOnTemplate
       ? `remove the annotation from the Secret and set ${annotation} on ${template}`
       : `set ${annotation}`
-  return `${isOnTemplate ? template : secret} names Login ${quote(other)}, not this one: use another account, or ${takeOver}`
+  return finding(
+    'NoConsent',
+    `${isOnTemplate ? template : secret} names Login ${quote(other)}, not this one`,
+    `use another account, or ${takeOver}`,
+  )
 }
 
 /** The problem of an account Secret's annotation deliver-to, if it has one. */
-export function findDeliverToProblem(secret: Secret, input: Input): Sentence {
+export function findDeliverToProblem(secret: Secret, input: Input): Maybe<Finding> {
   const deliverTo = readDeliverTo(secret)
   if (deliverTo === undefined) return undefined
   const annotation = `the annotation ${DELIVER_TO}`
   if (!isLoginName(deliverTo))
-    return `${annotation} must be the NAMESPACE/NAME of a Login, not ${quote(deliverTo)}: correct or remove it`
+    return finding(
+      'Invalid',
+      `${annotation} must be the NAMESPACE/NAME of a Login, not ${quote(deliverTo)}`,
+      'correct or remove it',
+    )
   const account = credentialNamedBy(secret.metadata.name) ?? secret.metadata.name
   const [namespace, name = ''] = deliverTo.split('/')
   const named = input.loginsByName(name, namespace)
@@ -99,5 +119,9 @@ export function findDeliverToProblem(secret: Secret, input: Input): Sentence {
   const otherwise = accountSet
     ? `change the entry in AccountSet ${quote(accountSet)}`
     : 'remove the annotation'
-  return `${annotation} names Login "${deliverTo}", which does not list this account: ${advice}, or ${otherwise}`
+  return finding(
+    'NotListed',
+    `${annotation} names Login "${deliverTo}", which does not list this account`,
+    `${advice}, or ${otherwise}`,
+  )
 }

@@ -1,14 +1,15 @@
 /** Checks an ApplicationDefinition with the code of the mint service. */
+import { finding } from '../../core/finding.ts'
 import { isObject, type Json, own, textAt } from '../../core/json.ts'
 import { DEFINITION_ANNOTATION } from '../../definitions/block.ts'
 import { type Definitions, indexDefinitions } from '../../definitions/lookup.ts'
 import type { CredentialRules } from '../../definitions/rules.ts'
-import { schemaProblem } from '../../definitions/schema-check.ts'
+import { type FieldProblem, schemaProblem } from '../../definitions/schema-check.ts'
 import type { Webhooks } from '../../definitions/webhook.ts'
 import { toStatus } from '../../handlers/status.ts'
 import { isDnsSubdomain } from '../../k8s/names.ts'
 import { definitionOf } from '../shared/manifests/files.ts'
-import { failed, type Outcome } from './outcome.ts'
+import { failed, invalidField, type Outcome } from './outcome.ts'
 import { BAD_NAME, NOT_ASKED } from './release.ts'
 import { compareWhenWithSchema } from './when.ts'
 
@@ -28,32 +29,36 @@ export async function checkDefinition(
   const definition = definitionOf(object)
   const kind = textAt(object, 'spec', 'application', 'kind')
   if (!isDnsSubdomain(definition.metadata.name)) return failed([BAD_NAME])
-  if (!kind) return failed(['spec.application.kind: required'])
+  if (!kind) return failed([invalidField('spec.application.kind', 'required')])
   const rules = rulesFor(kind)
   if (!rules.ok) {
     const { failure } = rules
-    if (failure.reason === 'definition_wrong') return failed([`${failure.field}: ${failure.problem}`])
-    return failed([toStatus(failure, '').message])
+    if (failure.reason === 'definition_wrong') return failed([invalidField(failure.field, failure.problem)])
+    return failed([finding('Invalid', toStatus(failure, '').message)])
   }
   for (const source of rules.value?.sources ?? []) {
     const wrong = await source.check?.()
-    if (wrong !== undefined) return failed([`${wrong.field}: ${wrong.problem}`])
+    if (wrong !== undefined) return failed([invalidField(wrong.field, wrong.problem)])
   }
-  const problem = rules.value ? schemaProblem(definition, rules.value.schema) : ignoredBlock(object)
-  if (problem !== undefined) return failed([problem])
+  const wrong = rules.value ? schemaProblem(definition, rules.value.schema) : ignoredBlock(object)
+  if (wrong !== undefined) return failed([invalidField(wrong.field, wrong.problem)])
   print(rules.value ? summaryOf(kind, rules.value) : `${kind} has no spec.credentials, and is not served`)
   return { problems: [], warnings: rules.value ? compareWhenWithSchema(rules.value) : [] }
 }
 
 /** Finds a misplaced or empty block, which the server would silently ignore. */
-function ignoredBlock({ metadata, spec }: Json): string | undefined {
-  if (isObject(spec) && Object.hasOwn(spec, 'credentials')) return 'spec.credentials: is empty'
+function ignoredBlock({ metadata, spec }: Json): FieldProblem | undefined {
+  if (isObject(spec) && Object.hasOwn(spec, 'credentials'))
+    return { field: 'spec.credentials', problem: 'is empty' }
   const similar = Object.keys(isObject(spec) ? spec : {}).find((key) => /^cred/i.test(key))
   if (similar !== undefined)
-    return `spec[${JSON.stringify(similar)}]: unknown field; did you mean credentials?`
+    return { field: `spec[${JSON.stringify(similar)}]`, problem: 'unknown field; did you mean credentials?' }
   const annotations = own(metadata, 'annotations')
   if (own(annotations, DEFINITION_ANNOTATION) === undefined) return undefined
-  return `metadata.annotations[${DEFINITION_ANNOTATION}]: must be a string that contains JSON`
+  return {
+    field: `metadata.annotations[${DEFINITION_ANNOTATION}]`,
+    problem: 'must be a string that contains JSON',
+  }
 }
 
 function summaryOf(kind: string, { format, sources, valuesPath }: CredentialRules): string {

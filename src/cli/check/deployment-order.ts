@@ -1,7 +1,7 @@
 /** The order in which Helm and Argo CD create objects, and the orders in which they would never finish. */
 
+import { type Finding, finding, type Maybe } from '../../core/finding.ts'
 import { type Json, textAt } from '../../core/json.ts'
-import type { Sentence } from '../../engines/engine.ts'
 import { hasPlaceholder } from '../shared/manifests/placeholder.ts'
 import { quote } from '../shared/manifests/sentences.ts'
 
@@ -90,34 +90,42 @@ const isBefore = (one: SyncStep, other: SyncStep): boolean =>
  * Warns if Helm or Argo CD would wait for a workload that needs the Secret before it creates the Login. The annotations
  * show which tool deploys them.
  */
-export function warnOfLateLogin(workload: Workload, login: DeploymentOrder): Sentence {
+export function warnOfLateLogin(workload: Workload, login: DeploymentOrder): Maybe<Finding> {
   if (login.hasArgoAnnotation) return warnOfEarlySyncStep(workload, login)
   if (!workload.order.hasArgoAnnotation)
-    return warnOfLateHelmHook(workload, login) ?? warnOfEarlyHelmHook(workload, login)
-  return warnOfEarlySyncStep(workload, login) ?? warnOfEarlyHelmHook(workload, login)
+    return warnOfLateHelmHook(workload, login) || warnOfEarlyHelmHook(workload, login)
+  return warnOfEarlySyncStep(workload, login) || warnOfEarlyHelmHook(workload, login)
 }
 
 /**
  * Warns about a pre-install Job or Pod that may run before the Login exists. Helm creates the later hooks and the
  * ordinary objects of a release only after it has finished.
  */
-function warnOfEarlyHelmHook({ kind, name, order }: Workload, login: DeploymentOrder): Sentence {
+function warnOfEarlyHelmHook({ kind, name, order }: Workload, login: DeploymentOrder): Maybe<Finding> {
   const weight = order.preInstallWeight
   if (weight === undefined || (kind !== 'Job' && kind !== 'Pod')) return undefined
   const isLate = login.preInstallWeight === undefined || login.preInstallWeight >= weight
   if (!isLate) return undefined
   const limit = Number.isNaN(weight) ? 'that of the hook' : weight
-  return `${kind} ${quote(name)} is a pre-install hook and reads the Secret, so if this Login is in the same chart, Helm waits for the hook and never creates the Login: make the Login a pre-install hook with a ${HELM_WEIGHT} below ${limit} ("With Helm" in ${GUIDE})`
+  return finding(
+    'LoginCreatedTooLate',
+    `${kind} ${quote(name)} is a pre-install hook and reads the Secret, so if this Login is in the same chart, Helm waits for the hook and never creates the Login`,
+    `make the Login a pre-install hook with a ${HELM_WEIGHT} below ${limit} ("With Helm" in ${GUIDE})`,
+  )
 }
 
 /**
  * Warns about a Login that is a post-install hook, although an ordinary workload needs its Secret. With `--wait`, Helm
  * runs those hooks only when the ordinary workloads are ready.
  */
-function warnOfLateHelmHook({ kind, name, order }: Workload, login: DeploymentOrder): Sentence {
+function warnOfLateHelmHook({ kind, name, order }: Workload, login: DeploymentOrder): Maybe<Finding> {
   const isLate = login.syncStep?.phase === 'PostSync' && order.syncStep?.phase === 'Sync'
   if (!isLate || kind === 'CronJob' || kind === 'Job') return undefined
-  return `${kind} ${quote(name)} reads the Secret, so if this post-install hook is in the same chart, "helm install --wait" waits for the ${kind} and never creates the Login: remove ${HELM_HOOK} from the Login ("With Helm" in ${GUIDE})`
+  return finding(
+    'LoginCreatedTooLate',
+    `${kind} ${quote(name)} reads the Secret, so if this post-install hook is in the same chart, "helm install --wait" waits for the ${kind} and never creates the Login`,
+    `remove ${HELM_HOOK} from the Login ("With Helm" in ${GUIDE})`,
+  )
 }
 
 /**
@@ -127,11 +135,15 @@ function warnOfLateHelmHook({ kind, name, order }: Workload, login: DeploymentOr
 function warnOfEarlySyncStep(
   { kind, name, order: { syncStep } }: Workload,
   login: DeploymentOrder,
-): Sentence {
+): Maybe<Finding> {
   if (kind === 'CronJob' || !syncStep || !login.syncStep || !isBefore(syncStep, login.syncStep))
     return undefined
   const [when, remedy] = explainEarlyStep(kind, syncStep, login.syncStep)
-  return `${kind} ${quote(name)} ${when} and reads the Secret, so if this Login is in the same Application, Argo CD waits for the ${kind} and never creates the Login: ${remedy} ("With Argo CD" in ${GUIDE})`
+  return finding(
+    'LoginCreatedTooLate',
+    `${kind} ${quote(name)} ${when} and reads the Secret, so if this Login is in the same Application, Argo CD waits for the ${kind} and never creates the Login`,
+    `${remedy} ("With Argo CD" in ${GUIDE})`,
+  )
 }
 
 function explainEarlyStep(
@@ -151,8 +163,12 @@ function explainEarlyStep(
  * Warns about a workload in a later wave than a Login that has no hook or wave annotation. The health check cannot see
  * other objects, so only an annotation on the Login tells it that a later wave exists.
  */
-export function warnOfLaterWave({ kind, name, order }: Workload, login: DeploymentOrder): Sentence {
+export function warnOfLaterWave({ kind, name, order }: Workload, login: DeploymentOrder): Maybe<Finding> {
   const isLater = order.hasArgoAnnotation && order.syncStep?.phase === 'Sync' && order.syncStep.wave > 0
   if (!isLater || login.isOrdered) return undefined
-  return `${kind} ${quote(name)} is in a later sync wave than this Login, so while the Login is Degraded, Argo CD cannot apply a commit that fixes the ${kind}: set ${ARGO_WAVE} to "0" on the Login ("With Argo CD" in ${GUIDE})`
+  return finding(
+    'LaterSyncWave',
+    `${kind} ${quote(name)} is in a later sync wave than this Login, so while the Login is Degraded, Argo CD cannot apply a commit that fixes the ${kind}`,
+    `set ${ARGO_WAVE} to "0" on the Login ("With Argo CD" in ${GUIDE})`,
+  )
 }

@@ -1,4 +1,14 @@
 /** Compares a self-declared Secret with the objects in the same input that reference it. The rules are in `src/engines`. */
+import {
+  collect,
+  type Finding,
+  finding,
+  type Maybe,
+  prefix,
+  type Remark,
+  remark,
+  withReason,
+} from '../../core/finding.ts'
 import { own } from '../../core/json.ts'
 import { ACCOUNT_SET_LABEL } from '../../core/labels.ts'
 import { credentialNamedBy, SECRET_SUFFIX } from '../../credentials/naming.ts'
@@ -8,7 +18,6 @@ import { keyOf } from '../../engines/lookup.ts'
 import { HASH_CANNOT_LOG_IN } from '../../engines/workloads.ts'
 import type { Secret } from '../../k8s/objects.ts'
 import { hasPlaceholder, mayEqual } from '../shared/manifests/placeholder.ts'
-import { distinct } from '../shared/manifests/sentences.ts'
 import type { Located } from './entry.ts'
 import { FEW, type Input } from './input.ts'
 import { readNamespace } from './namespaces.ts'
@@ -26,7 +35,7 @@ type ReferenceProblem = Pick<Reference, 'problem' | 'warning'>
 export function compareWithOperators(
   account: DeclaredSecret,
   input: Input,
-  guesses: readonly string[],
+  guesses: readonly Finding[],
 ): Outcome {
   const { secret } = account
   const written = findReferences(account, input)
@@ -37,9 +46,7 @@ export function compareWithOperators(
 
   // The input shows which operator reads the Secret, so the labels of the others do not matter.
   const otherOperators = OPERATORS.filter((other) => !servers.some(({ operator }) => operator === other))
-  const needless = isRead
-    ? otherOperators.flatMap(({ watches }) => (watches ? askForLabel(watches) : []))
-    : []
+  const needless = isRead ? otherOperators.flatMap(({ watches }) => watches?.label ?? []) : []
   const missingLabels = servers.map(({ operator: { watches } }) => {
     const lacksLabel = watches && own(secret.metadata.labels, watches.label) === undefined
     return lacksLabel && askForLabel(watches)
@@ -51,13 +58,17 @@ export function compareWithOperators(
       : { problem: findMismatch(reference, account), warning: reference.warning }),
   }))
   return {
-    problems: distinct([
-      ...findings.map(({ where, problem }) => problem && `${where} ${problem}`),
+    problems: collect([
+      ...findings.map(
+        ({ where, problem }) => problem && withReason('UnusableReference', prefix(where, problem)),
+      ),
       ...findMisnamings(account, input, isRead),
     ]),
-    warnings: distinct([
-      ...guesses.filter((guess) => !needless.includes(guess)),
-      ...findings.map(({ where, warning }) => warning && `${where} ${warning}`),
+    warnings: collect([
+      ...guesses.filter(({ reason, label = '' }) => reason !== 'MissingLabel' || !needless.includes(label)),
+      ...findings.map(
+        ({ where, warning }) => warning && withReason('RiskyReference', prefix(where, warning)),
+      ),
       ...missingLabels,
       ...(isRead ? [] : findHints(account, input)),
     ]),
@@ -84,7 +95,7 @@ function resolvePlaceholders(reference: Located, account: DeclaredSecret): Locat
     ...reference,
     ...(mayBeSameUser && { username: account.username }),
     ...(hasPlaceholder(key) && !client && { key: account.key }),
-    warning: warning || (hasOwnPlaceholder && 'still has a placeholder, which was not checked'),
+    warning: warning || (hasOwnPlaceholder && remark('still has a placeholder, which was not checked')),
   }
 }
 
@@ -93,7 +104,7 @@ function findMisnamings(
   { secret, username }: DeclaredSecret,
   input: Input,
   isRead: boolean,
-): readonly string[] {
+): readonly Finding[] {
   const { name } = secret.metadata
   const namespace = readNamespace(secret)
   // In a cluster, another namespace belongs to another application.
@@ -101,23 +112,33 @@ function findMisnamings(
   // A placeholder may become the other one's namespace.
   const isCertain = (reference: Located) =>
     reference.namespace === namespace || ![reference.namespace, namespace].some(hasPlaceholder)
-  function describe(missing: string, scope: string | undefined, users: Users, problem: string) {
+  function describe(missing: string, scope: string | undefined, users: Users, problem: Remark) {
     const references = users.flatMap((user) => input.dangling(keyOf(missing, user), scope, FEW))
-    return references.filter(isCertain).map(({ where }) => `${where} ${problem}`)
+    return references
+      .filter(isCertain)
+      .map(({ where }) => prefix(where, { ...problem, reason: 'WrongSecretName' }))
   }
   const thisOrNoUser = [username, undefined]
 
-  const elsewhere = describe(name, anywhere, thisOrNoUser, 'cannot read a Secret in another namespace')
+  const elsewhere = describe(
+    name,
+    anywhere,
+    thisOrNoUser,
+    remark('cannot read a Secret in another namespace'),
+  )
   const shortened = describe(
     credentialNamedBy(name) ?? name,
     anywhere,
     isRead ? [username] : thisOrNoUser,
-    `must name "${name}", with its ending`,
+    remark(`must name "${name}", with its ending`),
   )
   if (isRead) return [...elsewhere, ...shortened]
 
   const unprefixed = withoutPrefixes(name).flatMap((missing) => {
-    const problem = `names "${missing}", but the Secret is "${name}": kustomize's namePrefix does not change this field, so patch it or add a nameReference`
+    const problem = remark(
+      `names "${missing}", but the Secret is "${name}"`,
+      "kustomize's namePrefix does not change this field, so patch it or add a nameReference",
+    )
     return describe(missing, namespace, thisOrNoUser, problem)
   })
   return [...elsewhere, ...shortened, ...unprefixed]
@@ -130,14 +151,18 @@ const withoutPrefixes = (name: string): readonly string[] =>
   )
 
 /** Suggests how to connect a Secret that no operator reads, such as through a field that is for the same user. */
-function findHints(account: DeclaredSecret, input: Input): readonly Sentence[] {
+function findHints(account: DeclaredSecret, input: Input): readonly Maybe<Finding>[] {
   const { username, format, secret } = account
   // mintonce's own operator reads it. A user of the same name in another object belongs to another database.
   if (own(secret.metadata.labels, ACCOUNT_SET_LABEL) !== undefined) return []
   const forUser = input.users(keyOf(username, format), readNamespace(secret), FEW)
   return [
-    ...forUser.map(({ where }) => `${where} is for this user, but does not name this Secret`),
-    ...OPERATORS.flatMap(({ hints }) => hints?.(account) ?? []),
+    ...forUser.map(({ where }) =>
+      finding('NotReferenced', `${where} is for this user, but does not name this Secret`),
+    ),
+    ...OPERATORS.flatMap(({ hints }) => hints?.(account) ?? []).map((hint) =>
+      withReason('NotReferenced', hint),
+    ),
   ]
 }
 
@@ -152,7 +177,7 @@ export function describeUnknownReaders(secret: Secret, input: Input): Sentence {
 }
 
 const STARTS_EARLY =
-  'lets the pod start before the first mint, and a server without its file may let everybody in: name the key'
+  'lets the pod start before the first mint, and a server without its file may let everybody in'
 
 function compareClient(
   { client, key, optional, warning }: Reference,
@@ -164,15 +189,17 @@ function compareClient(
     return {
       warning:
         isMissing &&
-        `reads the key ${JSON.stringify(key)}, which the Secret lacks: minting writes ${account.key}`,
+        remark(`reads the key ${JSON.stringify(key)}, which the Secret lacks: minting writes ${account.key}`),
     }
   }
   if (account.isTemplated && (key === undefined || optional))
-    return { warning: warning || `${STARTS_EARLY} ${account.key} in items, without "optional"` }
+    return {
+      warning: warning || remark(STARTS_EARLY, `name the key ${account.key} in items, without "optional"`),
+    }
   const isFileForServer = (account.isHtpasswd || account.isTemplated) && client === 'likely'
   if (account.format === 'plaintext' || isFileForServer) return { warning }
   // A pod may be the server itself, or want only the username from a whole Secret.
   return client === 'certain' || (hasServer && key !== undefined)
-    ? { problem: `reads the stored hash: ${HASH_CANNOT_LOG_IN}` }
-    : { warning: `gets the stored hash, which only a server can use: ${HASH_CANNOT_LOG_IN}` }
+    ? { problem: remark('reads the stored hash', HASH_CANNOT_LOG_IN) }
+    : { warning: remark('gets the stored hash, which only a server can use', HASH_CANNOT_LOG_IN) }
 }

@@ -1,5 +1,6 @@
 /** Warns about containers that consume the Secret of a Login in a way that cannot work. */
 
+import { type Finding, finding, prefix } from '../../core/finding.ts'
 import { dataOf, type Lookup } from '../../k8s/pods/variables.ts'
 import { quote } from '../shared/manifests/sentences.ts'
 import type { Entry } from './entry.ts'
@@ -15,27 +16,33 @@ export function warnOfContainers(
   { secretName, namespace }: LoginManifest,
   mayWrite: (key: string) => boolean,
   input: Input,
-): readonly string[] {
+): readonly Finding[] {
   function mayHave(secret: string, key: string): boolean {
     if (secret === secretName) return mayWrite(key)
     const [manifest] = input.secrets(secret, namespace, 1)
     return !manifest || Object.hasOwn(dataOf('Secret', manifest.object), key)
   }
 
-  function warnOfMissingFiles({ kind, name, containerInputs }: Entry): readonly string[] {
+  function warnOfMissingFiles({ kind, name, containerInputs }: Entry): readonly Finding[] {
     const files = containerInputs?.wantedFiles.filter(({ secrets }) => secrets.includes(secretName)) ?? []
     const missing = files.filter(({ key, secrets }) => !secrets.some((secret) => mayHave(secret, key)))
-    return missing.map(
-      ({ variable, key }) =>
-        `env ${quote(variable)} of ${kind} ${quote(name)} names the file ${quote(key)} of the mounted Secret, but this Login does not write that key: add it to spec.secret.data`,
+    return missing.map(({ variable, key }) =>
+      finding(
+        'MissingKey',
+        `env ${quote(variable)} of ${kind} ${quote(name)} names the file ${quote(key)} of the mounted Secret, but this Login does not write that key`,
+        'add it to spec.secret.data',
+      ),
     )
   }
 
-  function warnOfRepeatedVariables({ kind, name, containerInputs }: Entry): readonly string[] {
+  function warnOfRepeatedVariables({ kind, name, containerInputs }: Entry): readonly Finding[] {
     const repeated = containerInputs?.repeatedVariables.filter(({ secret }) => secret === secretName) ?? []
-    return repeated.map(
-      ({ variable }) =>
-        `a container of ${kind} ${quote(name)} has the variable ${quote(variable)} twice, which server-side apply rejects: remove one, or patch the chart's own (see docs/applications/fixed-usernames.md)`,
+    return repeated.map(({ variable }) =>
+      finding(
+        'RepeatedVariable',
+        `a container of ${kind} ${quote(name)} has the variable ${quote(variable)} twice, which server-side apply rejects`,
+        "remove one, or patch the chart's own (see docs/applications/fixed-usernames.md)",
+      ),
     )
   }
 
@@ -48,7 +55,7 @@ export function warnOfSavedPasswords(
   login: LoginManifest,
   keys: readonly string[],
   input: Input,
-): readonly string[] {
+): readonly Finding[] {
   // The values in the Secret of the Login are unknown, except for its templates.
   const written = { ...Object.fromEntries(keys.map((key) => [key, ''])), ...login.data }
   return input.workloads(login.secretName, login.namespace).flatMap((workload) => {
@@ -61,7 +68,11 @@ export function warnOfSavedPasswords(
       const problem = describeSavedPassword(saving, login.secretName, lookup)
       const unread = saving.configMaps.find((name) => input.configMaps(name, namespace, 1).length === 0)
       const caveat = unread ? `. Its variables from ConfigMap ${quote(unread)} were not checked` : ''
-      return problem ? `${workload.kind} ${quote(workload.name)} ${problem}${caveat}` : []
+      if (!problem) return []
+      return prefix(`${workload.kind} ${quote(workload.name)}`, {
+        ...problem,
+        remedy: `${problem.remedy}${caveat}`,
+      })
     })
   })
 }

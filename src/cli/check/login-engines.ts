@@ -1,10 +1,10 @@
 /** Warns if the engine of a Login's accounts is slower than the Login expects, or overwrites its Secret. */
 
 import { SETTLE_SECONDS } from '../../controllers/logins/plan/waits.ts'
+import { type Finding, finding, type Maybe } from '../../core/finding.ts'
 import { at } from '../../core/json.ts'
 import { SECRET_SUFFIX } from '../../credentials/naming.ts'
 import { HTPASSWD_KEY, TEMPLATE } from '../../credentials/secret/ownership.ts'
-import type { Sentence } from '../../engines/engine.ts'
 import { keyOf } from '../../engines/lookup.ts'
 import { KAFKA_USER } from '../../engines/strimzi.ts'
 import { quote } from '../shared/manifests/sentences.ts'
@@ -12,7 +12,7 @@ import type { Located } from './entry.ts'
 import type { Input } from './input.ts'
 import type { LoginManifest } from './login-manifest.ts'
 
-export const warnOfEngines = (login: LoginManifest, input: Input): readonly Sentence[] => [
+export const warnOfEngines = (login: LoginManifest, input: Input): readonly Maybe<Finding>[] => [
   warnOfDelay(login, input),
   warnOfKafkaUser(login, input),
 ]
@@ -21,13 +21,17 @@ export const warnOfEngines = (login: LoginManifest, input: Input): readonly Sent
  * Warns if a password takes longer to reach a server than the Login waits by default. Any explicit `settleSeconds` is
  * accepted, because an administrator can shorten these delays.
  */
-function warnOfDelay({ object, accounts, accountNamespace }: LoginManifest, input: Input): Sentence {
+function warnOfDelay({ object, accounts, accountNamespace }: LoginManifest, input: Input): Maybe<Finding> {
   if (at(object, 'spec', 'settleSeconds') !== undefined) return undefined
   const servers = accounts.flatMap((name) => findServers(name + SECRET_SUFFIX, accountNamespace, input))
   const slow = servers.find(({ delay }) => delay)
   return (
     slow?.delay &&
-    `it delivers a password after ${SETTLE_SECONDS} seconds, before that reaches ${slow.where}, because ${slow.delay.why}: set spec.settleSeconds to ${slow.delay.settleSeconds} or more`
+    finding(
+      'SettleTimeTooShort',
+      `it delivers a password after ${SETTLE_SECONDS} seconds, before that reaches ${slow.where}, because ${slow.delay.why}`,
+      `set spec.settleSeconds to ${slow.delay.settleSeconds} or more`,
+    )
   )
 }
 
@@ -42,10 +46,14 @@ function findServers(secretName: string, namespace: string | undefined, input: I
 }
 
 /** Warns if a KafkaUser has the name of the Login's Secret. Not an error, because Strimzi can give its Secrets a prefix. */
-function warnOfKafkaUser({ secretName, namespace }: LoginManifest, input: Input): Sentence {
+function warnOfKafkaUser({ secretName, namespace }: LoginManifest, input: Input): Maybe<Finding> {
   const hasNamesake = input.objects(keyOf(KAFKA_USER, secretName), namespace, 1).length > 0
   return (
     hasNamesake &&
-    `Strimzi overwrites Secret ${quote(secretName)}, because a ${KAFKA_USER} has that name: choose another spec.secret.name`
+    finding(
+      'SecretConflict',
+      `Strimzi overwrites Secret ${quote(secretName)}, because a ${KAFKA_USER} has that name`,
+      'choose another spec.secret.name',
+    )
   )
 }

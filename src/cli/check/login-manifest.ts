@@ -10,6 +10,7 @@ import { hasPlaceholder, mayEqual } from '../shared/manifests/placeholder.ts'
 import { distinct } from '../shared/manifests/sentences.ts'
 import { asFinished } from './draft/draft.ts'
 import { mayBeSame, readNamespace } from './namespaces.ts'
+import { invalid } from './outcome.ts'
 
 /**
  * Whether the object is meant as a mintonce Login, because other projects have that kind too. The APIService's group
@@ -36,7 +37,7 @@ export function readLogin(object: Json, { known, placeholders, isPatch } = asFin
     labels: toStringMap(spec.secret.labels),
     annotations: toStringMap(spec.secret.annotations),
     placeholders,
-    problems: rejections.length > 0 ? rejections : findUnworkable(known),
+    problems: invalid(rejections.length > 0 ? rejections : findUnworkable(known)),
   }
 }
 export type LoginManifest = ReturnType<typeof readLogin>

@@ -2,7 +2,9 @@
  * Warns about containers on which the TLS mode of a Login's accounts has no effect, or that lack the CA for it. If the
  * input cannot show that, as with variables from an object that it does not contain, there is no warning.
  */
+
 import { CA_KEY, checksCertificate } from '../../core/client-tls.ts'
+import { type Finding, finding, prefix } from '../../core/finding.ts'
 import { own, textAt } from '../../core/json.ts'
 import { isSecret } from '../../k8s/pods/spec.ts'
 import { dataOf } from '../../k8s/pods/variables.ts'
@@ -47,7 +49,7 @@ export function warnOfTls(
   tls: AccountTls | undefined,
   workloads: readonly Entry[],
   input: Input,
-): readonly string[] {
+): readonly Finding[] {
   if (!tls) return []
   return workloads.flatMap(({ kind, name, namespace = login.namespace, tlsInputs }) =>
     tlsInputs.flatMap((container) => {
@@ -56,7 +58,7 @@ export function warnOfTls(
       const where = `${container.isInit ? 'init ' : ''}container ${quote(container.name)} of ${kind} ${quote(name)}`
       return listUsedKeys(container, login).flatMap((key) => {
         const problem = describeKey(key, { login, tls, containers })
-        return problem ? `${where} reads the key ${quote(key)}, ${problem}` : []
+        return problem ? prefix(`${where} reads the key ${quote(key)},`, problem) : []
       })
     }),
   )
@@ -93,27 +95,35 @@ function listUsedKeys(container: TlsInputs, { secretName, data }: LoginManifest)
   return Object.keys(data).filter((key) => getsWithWholeSecret(container, secretName, key))
 }
 
-/** Returns the end of a warning about this key: the problem, and the advice. */
-function describeKey(key: string, client: Client): string | undefined {
+/** Returns a warning about this key, whose message continues a sentence. */
+function describeKey(key: string, client: Client): Finding | undefined {
   const { login, tls } = client
   const template = own(login.data, key)
   if (typeof template === 'string')
     return hasPlaceholder(template) ? undefined : describeOwnKey(template, client)
   if (tls.hasOptionsInAddress || (key !== 'uri' && key !== 'jdbc-uri')) return undefined
   if (key === 'uri' && tls.engine !== 'postgresql')
-    return `whose TLS option is specific to mysql2, so the connection may be unencrypted or unverified unless the code configures TLS: use the key for your library from ${RECIPES}`
+    return finding(
+      'TlsNotEnforced',
+      'whose TLS option is specific to mysql2, so the connection may be unencrypted or unverified unless the code configures TLS',
+      `use the key for your library from ${RECIPES}`,
+    )
   // MySQL's JDBC driver reads a CA only from a keystore, so `caFile` does not apply.
   if (tls.engine === 'mysql') return undefined
   return login.spec.secret.caFile ? describeCaFile(client) : describeMissingCaFile(client)
 }
 
-function describeOwnKey(template: string, client: Client): string | undefined {
+function describeOwnKey(template: string, client: Client): Finding | undefined {
   const { login, tls } = client
   const { caFile } = login.spec.secret
   const lack = describeMissingTls(template)
   if (!lack) return caFile && template.includes(`=${caFile}`) ? describeCaFile(client) : undefined
   if (mayFollowMysqlRecipe(template, client)) return undefined
-  return `which ${lack}, so the TLS mode ${tls.mode} has no effect unless the code configures TLS: ${adviseOnOwnKey(template, client)} (see ${RECIPES})`
+  return finding(
+    'TlsNotEnforced',
+    `which ${lack}, so the TLS mode ${tls.mode} has no effect unless the code configures TLS`,
+    `${adviseOnOwnKey(template, client)} (see ${RECIPES})`,
+  )
 }
 
 /**
@@ -140,19 +150,27 @@ function mayFollowMysqlRecipe(template: string, { login, tls, containers }: Clie
   return !tls.hasPrivateCa || containers.some(getsCa)
 }
 
-function describeMissingCaFile({ tls, containers }: Client): string | undefined {
+function describeMissingCaFile({ tls, containers }: Client): Finding | undefined {
   const hasTrustStore = containers.some(({ mounts }) =>
     mounts.some(({ mountPath }) => TRUST_STORE.test(mountPath)),
   )
   if (!tls.hasPrivateCa || hasTrustStore) return undefined
-  return `which asks for ${tls.mode} without the path of the CA, so it cannot connect unless the code or the image supplies the CA: mount the key ${CA_KEY}, and set spec.secret.caFile to the path of that file`
+  return finding(
+    'MissingCaFile',
+    `which asks for ${tls.mode} without the path of the CA, so it cannot connect unless the code or the image supplies the CA`,
+    `mount the key ${CA_KEY}, and set spec.secret.caFile to the path of that file`,
+  )
 }
 
-function describeCaFile({ login, tls, containers }: Client): string | undefined {
+function describeCaFile({ login, tls, containers }: Client): Finding | undefined {
   const { secretName, data, spec } = login
   const { caFile } = spec.secret
   if (!tls.hasPrivateCa || hasPlaceholder(caFile) || SYSTEM_BUNDLE.test(caFile)) return undefined
   const keys = [CA_KEY, ...Object.keys(data)]
   if (containers.some((container) => mayHaveFile(container, caFile, secretName, keys))) return undefined
-  return `which needs the file ${caFile}, but does not mount that file, so it cannot connect unless the image has it: mount the key ${CA_KEY} at that path in this container, or correct spec.secret.caFile`
+  return finding(
+    'MissingCaFile',
+    `which needs the file ${caFile}, but does not mount that file, so it cannot connect unless the image has it`,
+    `mount the key ${CA_KEY} at that path in this container, or correct spec.secret.caFile`,
+  )
 }

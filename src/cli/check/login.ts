@@ -4,12 +4,12 @@ import { linkRollouts } from '../../controllers/logins/consumers/argo-rollouts.t
 import { ALL_ROLLOUTS } from '../../controllers/logins/consumers/consumers.ts'
 import { adviseDualPassword, allowsDualPassword } from '../../controllers/logins/obstacles/fixed-username.ts'
 import { findObstacles, type Obstacle } from '../../controllers/logins/obstacles/obstacles.ts'
-import { describeBlock } from '../../controllers/logins/obstacles/review.ts'
+import { asBlock } from '../../controllers/logins/obstacles/review.ts'
 import { findAddressProblem } from '../../controllers/logins/secret/placeholders.ts'
 import { CA_KEY } from '../../core/client-tls.ts'
+import { collect, type Finding, finding, type Maybe, withReason } from '../../core/finding.ts'
 import { at } from '../../core/json.ts'
 import { ADDRESS_KEYS, addressTemplates } from '../../core/server-address.ts'
-import type { Sentence } from '../../engines/engine.ts'
 import { findTargets } from '../../k8s/secret-writers.ts'
 import { hasPlaceholder, mayEqual } from '../shared/manifests/placeholder.ts'
 import { distinct, quote } from '../shared/manifests/sentences.ts'
@@ -39,7 +39,7 @@ export function checkLogin(login: LoginManifest, input: Input): Outcome {
   const isScheduled = spec.rotation.schedule !== '' && !spec.rotation.suspend
   const blocksFail = isScheduled && !isClearedByController(login) && !mayClearObstacles(login)
 
-  const problems = distinct([
+  const problems = collect([
     ...names.map((account) => findConsentProblem(login, account, input)),
     ...names.map((account) => findDeclarationProblem(login, account, input)),
     ...findAddressProblems(login, accounts),
@@ -47,7 +47,7 @@ export function checkLogin(login: LoginManifest, input: Input): Outcome {
     ...findOtherSources(login, input),
     ...clients.map((client) => findMissingKey(client, keys, accounts)),
     ...tableOwner.problems,
-    ...obstacles.map((obstacle) => obstacle.blocks && blocksFail && describeBlock(obstacle)),
+    ...obstacles.map((obstacle) => obstacle.blocks && blocksFail && toFinding(asBlock(obstacle))),
   ])
   if (problems.length > 0) return failed(problems)
 
@@ -55,14 +55,14 @@ export function checkLogin(login: LoginManifest, input: Input): Outcome {
   return {
     problems: [],
     summary: `${credentials}, Secret ${secretName}, keys ${keys.join(', ')}`,
-    warnings: distinct([
+    warnings: collect([
       spec.rotation.schedule && names.length === 1 && warnOfOneAccount(login, accounts, input),
       warnOfLargeRequest(login),
       ...warnOfEncodedUsername(login, accounts),
       ...warnOfEngines(login, input),
       ...warnOfTls(login, accounts[0]?.tls, [...new Set(clients.map(({ entry }) => entry))], input),
       ...tableOwner.warnings,
-      ...obstacles.map(({ message }) => message),
+      ...obstacles.map(toFinding),
       ...warnOfSavedPasswords(login, keys, input),
       // `doctor` does not read the keys of a cluster's other Secrets, which this check needs.
       ...(input.isLive ? [] : warnOfContainers(login, (key) => mayWrite(key, keys, accounts), input)),
@@ -72,6 +72,13 @@ export function checkLogin(login: LoginManifest, input: Input): Outcome {
   }
 }
 
+const toFinding = ({ reason, message, remedy, object }: Obstacle): Finding => ({
+  reason,
+  message,
+  remedy,
+  subject: object,
+})
+
 /** Whether a field has a placeholder whose real value could remove the obstacles to a rotation. */
 const mayClearObstacles = ({ placeholders }: LoginManifest): boolean =>
   placeholders.some((path) => /^spec\.(restart|rotation\.(suspend|skipChecks)|secret\.data)/.test(path))
@@ -80,12 +87,16 @@ const mayClearObstacles = ({ placeholders }: LoginManifest): boolean =>
  * Warns about a `rotation.request` that is not a safe integer. The Login controller reads it from JSON, which rounds
  * it.
  */
-function warnOfLargeRequest({ object }: LoginManifest): Sentence {
+function warnOfLargeRequest({ object }: LoginManifest): Maybe<Finding> {
   const request = at(object, 'spec', 'rotation', 'request')
   return (
     typeof request === 'number' &&
     !Number.isSafeInteger(request) &&
-    'spec.rotation.request is so large that the Login controller rounds it and may miss a change in its last four digits: use quotes around the next value'
+    finding(
+      'LargeRequest',
+      'spec.rotation.request is so large that the Login controller rounds it and may miss a change in its last four digits',
+      'use quotes around the next value',
+    )
   )
 }
 
@@ -107,9 +118,13 @@ function findMissingKey(
   { where, key, optional }: Located,
   keys: readonly string[],
   accounts: readonly DeclaredAccount[],
-): Sentence {
+): Maybe<Finding> {
   if (!key || optional || mayWrite(key, keys, accounts)) return undefined
-  return `${where} reads the key ${quote(key)}, which this Login does not write: add it to spec.secret.data, or use one of ${keys.join(', ')}`
+  return finding(
+    'MissingKey',
+    `${where} reads the key ${quote(key)}, which this Login does not write`,
+    `add it to spec.secret.data, or use one of ${keys.join(', ')}`,
+  )
 }
 
 /**
@@ -119,35 +134,45 @@ function findMissingKey(
 const findAddressProblems = (
   { data, accounts: names }: LoginManifest,
   accounts: readonly DeclaredAccount[],
-): readonly Sentence[] =>
+): readonly Maybe<Finding>[] =>
   accounts.map(
     ({ format, address }, index) =>
-      format !== undefined && findAddressProblem(data, names[index] ?? '', address),
+      format !== undefined &&
+      withReason('MissingAddress', findAddressProblem(data, names[index] ?? '', address)),
   )
 
-function findConflicts(login: LoginManifest, input: Input): readonly string[] {
+function findConflicts(login: LoginManifest, input: Input): readonly Finding[] {
   // The same Login, or a second copy of its manifest, is not a rival.
   const isRival = ({ name, namespace }: LoginManifest) =>
     name !== login.name || !mayBeSame(namespace, login.namespace)
   const overSecret = input
     .loginsBySecret(login.secretName, login.namespace, FEW)
     .filter(isRival)
-    .map(
-      (other) =>
-        `Login "${fullName(other)}" also writes Secret "${login.secretName}": give each Login its own spec.secret.name`,
+    .map((other) =>
+      finding(
+        'SecretConflict',
+        `Login "${fullName(other)}" also writes Secret "${login.secretName}"`,
+        'give each Login its own spec.secret.name',
+      ),
     )
   const overAccounts = login.accounts.flatMap((account) =>
     input
       .loginsByAccount(account, login.accountNamespace, FEW)
       .map((listing) => listing.login)
       .filter(isRival)
-      .map((other) => `Login "${fullName(other)}" also lists ${account}: give each Login its own accounts`),
+      .map((other) =>
+        finding(
+          'AccountConflict',
+          `Login "${fullName(other)}" also lists ${account}`,
+          'give each Login its own accounts',
+        ),
+      ),
   )
   return [...overSecret, ...overAccounts]
 }
 
 /** The other objects that would create the login Secret. */
-function findOtherSources({ namespace, secretName }: LoginManifest, input: Input): readonly Sentence[] {
+function findOtherSources({ namespace, secretName }: LoginManifest, input: Input): readonly Maybe<Finding>[] {
   const advice = 'remove that manifest, or choose another spec.secret.name'
   // A Secret with a UID was read from a cluster.
   const hasManifest = input
@@ -157,19 +182,34 @@ function findOtherSources({ namespace, secretName }: LoginManifest, input: Input
     findTargets(object).some(({ name, mergedKeys }) => name === secretName && !mergedKeys?.(undefined))
   return [
     hasManifest &&
-      `the input has a manifest of Secret "${secretName}", which the Login controller creates and which must not be in Git: ${advice}`,
+      finding(
+        'SecretInManifests',
+        `the input has a manifest of Secret "${secretName}", which the Login controller creates and which must not be in Git`,
+        advice,
+      ),
     ...input
       .writers(secretName, namespace)
       .filter(isOwner)
-      .map(
-        ({ kind, name }) =>
-          `${kind} ${quote(name)} would own Secret "${secretName}", and overwrite the password: ${advice}`,
+      .map(({ kind, name }) =>
+        finding(
+          'SecretConflict',
+          `${kind} ${quote(name)} would own Secret "${secretName}", and overwrite the password`,
+          advice,
+        ),
       ),
   ]
 }
 
-const warnOfOneAccount = (login: LoginManifest, accounts: readonly DeclaredAccount[], input: Input): string =>
-  `it has a schedule and only one account, so logins fail during each rotation: ${adviseOnOneAccount(login, accounts, input)}`
+const warnOfOneAccount = (
+  login: LoginManifest,
+  accounts: readonly DeclaredAccount[],
+  input: Input,
+): Finding =>
+  finding(
+    'OneAccount',
+    'it has a schedule and only one account, so logins fail during each rotation',
+    adviseOnOneAccount(login, accounts, input),
+  )
 
 /**
  * Advises how a Login with one account can avoid failed logins. A second user does not help an application with a fixed
@@ -212,7 +252,7 @@ function findRotationObstacles(
   return obstacles.filter(({ reason }) => reason !== 'NoReaders' || input.hasWorkloads)
 }
 
-function warnOfOrder({ object }: LoginManifest, clients: readonly Located[]): readonly Sentence[] {
+function warnOfOrder({ object }: LoginManifest, clients: readonly Located[]): readonly Maybe<Finding>[] {
   const order = readDeploymentOrder(object)
   return clients
     .filter(({ entry }) => entry.isWorkload)

@@ -1,11 +1,14 @@
 /** Detects a typo in `kind` or `apiVersion` that would make the checks skip an object as unrelated. */
+
 import { editDistance } from '../../core/edit-distance.ts'
+import type { Finding } from '../../core/finding.ts'
 import { at, type Json, textAt } from '../../core/json.ts'
 import { ACCOUNT_SET_API_VERSION } from '../../k8s/crds/account-set.ts'
 import { hasPlaceholder } from '../shared/manifests/placeholder.ts'
 import { isAccountSet } from './account-set-manifest.ts'
 import { findIntendedKind, groupOf } from './kinds.ts'
 import { isLogin } from './login-manifest.ts'
+import { invalidField } from './outcome.ts'
 
 const [OUR_GROUP = ''] = ACCOUNT_SET_API_VERSION.split('/')
 const API_SERVICE_GROUP = 'credentials.cozystack.io'
@@ -31,15 +34,16 @@ const MAX_TYPOS = 2
 export const isSimilar = (written: string, correct: string): boolean =>
   editDistance(written.toLowerCase(), correct.toLowerCase()) <= MAX_TYPOS
 
-export function findTypeProblem(object: Json): string | undefined {
+export function findTypeProblem(object: Json): Finding | undefined {
   // Their own checks report a wrong version.
   if (isAccountSet(object) || isLogin(object)) return undefined
   if (['kind', 'apiVersion'].some((field) => hasPlaceholder(textAt(object, field)))) return undefined
   const ours = findOurKind(object)
-  if (ours !== undefined && ours === object.kind) return `apiVersion: must be ${ACCOUNT_SET_API_VERSION}`
+  if (ours !== undefined && ours === object.kind)
+    return invalidField('apiVersion', `must be ${ACCOUNT_SET_API_VERSION}`)
   const intended = ours ?? findIntendedKind(object) ?? findOtherKind(object)
-  if (intended !== undefined) return `kind: must be ${intended}`
-  return hasOurGroup(object) ? 'kind: must be AccountSet or Login' : undefined
+  if (intended !== undefined) return invalidField('kind', `must be ${intended}`)
+  return hasOurGroup(object) ? invalidField('kind', 'must be AccountSet or Login') : undefined
 }
 
 /** Whether `apiVersion` has mintonce's group or a misspelling of it, with or without a version. */

@@ -1,6 +1,8 @@
 /** Checks a HelmRelease against the definition of its kind. */
 
 import { formatColumns } from '../../core/columns.ts'
+import type { Cause } from '../../core/failure.ts'
+import { collect, type Finding, finding } from '../../core/finding.ts'
 import { at, isObject, type Json, textAt } from '../../core/json.ts'
 import { read } from '../../core/shape.ts'
 import { toCredentialName } from '../../credentials/naming.ts'
@@ -21,17 +23,17 @@ import { nameAccounts, reservedNames } from '../../platform/accounts/release-acc
 import { describeCause } from '../../platform/accounts/release-problems.ts'
 import { findLegacyPasswords, findMissingWiring } from '../../platform/accounts/unused-accounts.ts'
 import { metadataOf } from '../shared/manifests/files.ts'
-import { distinct, quote } from '../shared/manifests/sentences.ts'
+import { quote } from '../shared/manifests/sentences.ts'
 import { readDraft } from './draft/draft.ts'
 import type { Entry } from './entry.ts'
 import type { Input } from './input.ts'
 import { findLegacyCandidates } from './legacy-secrets.ts'
 import { readNamespace } from './namespaces.ts'
-import { failed, type Outcome } from './outcome.ts'
+import { failed, invalidField, type Outcome } from './outcome.ts'
 import { toSecret } from './secret-manifest.ts'
 import { compareWhenWithValues } from './when.ts'
 
-export const BAD_NAME = 'metadata.name: required, in lower-case letters, digits, "-" and "."'
+export const BAD_NAME = invalidField('metadata.name', 'required, in lower-case letters, digits, "-" and "."')
 export const NOT_ASKED = 'this check does not call webhooks'
 
 export const toRelease = ({ metadata, spec }: Json): HelmRelease => ({
@@ -47,25 +49,44 @@ export const describeLabels = (kind = 'KIND'): string =>
  * Finds a release name with which its accounts are not served or not listed. The Cozystack API names a release
  * correctly, but a manually written one may be wrong.
  */
-export function findReleaseNameProblem(object: Json): string | undefined {
+export function findReleaseNameProblem(object: Json): Finding | undefined {
   const { metadata } = toRelease(object)
   const application = readApplication({ metadata })
   if (!isDnsLabel(metadata.name))
-    return 'metadata.name: must have at most 63 characters and no ".", or its accounts are not served'
+    return finding(
+      'ReleaseName',
+      'metadata.name: must have at most 63 characters and no ".", or its accounts are not served',
+    )
   if (application === undefined || metadata.name.endsWith(application.name)) return undefined
-  return `metadata.name: must end with the value of the label ${NAME_LABEL} (${quote(application.name)}), or its accounts are not listed: change one of them`
+  return finding(
+    'ReleaseName',
+    `metadata.name: must end with the value of the label ${NAME_LABEL} (${quote(application.name)}), or its accounts are not listed`,
+    'change one of them',
+  )
 }
 
 /** Why no definition declares accounts for a release. Undefined if one does, or if the definition is wrong. */
-export function whyUnserved(object: Json, { kinds, rulesFor }: Definitions): string | undefined {
+export function whyUnserved(object: Json, { kinds, rulesFor }: Definitions): Finding | undefined {
   const application = readApplication(toRelease(object))
   if (application === undefined)
-    return `lacks the application labels: metadata.labels must have ${describeLabels()}`
+    return finding(
+      'NotServed',
+      'lacks the application labels',
+      `metadata.labels must have ${describeLabels()}`,
+    )
   if (!kinds.includes(application.kind))
-    return `no definition of its kind ${application.kind} was given: add the ApplicationDefinition, or set the label ${KIND_LABEL} to the spec.application.kind of an existing one`
+    return finding(
+      'NotServed',
+      `no definition of its kind ${application.kind} was given`,
+      `add the ApplicationDefinition, or set the label ${KIND_LABEL} to the spec.application.kind of an existing one`,
+    )
   const rules = rulesFor(application.kind)
   return rules.ok && rules.value === undefined
-    ? `its kind ${application.kind} has no minted credentials: add spec.credentials to its ApplicationDefinition, or add its CredentialTemplates`
+    ? finding(
+        'NotServed',
+        `its kind ${application.kind} has no minted credentials`,
+        'add spec.credentials to its ApplicationDefinition, or add its CredentialTemplates',
+      )
     : undefined
 }
 
@@ -99,9 +120,15 @@ export async function checkRelease(
   if (!isDnsSubdomain(release.metadata.name)) return failed([BAD_NAME])
   const rules = rulesOfRelease(object, definitions)
   if (!rules)
-    return failed([`its kind ${readApplication(release)?.kind} is not served while its definition is wrong`])
+    return failed([
+      finding(
+        'NotServed',
+        `its kind ${readApplication(release)?.kind} is not served while its definition is wrong`,
+      ),
+    ])
 
-  const declared = await resolveDeclared(rules, release)
+  const offline = rules.sources.filter(({ kind }) => kind !== 'Webhook')
+  const declared = await resolveDeclared({ ...rules, sources: offline }, release)
   const { accounts, problems } = nameAccounts(declared, release.metadata.name)
   const platform = declared.accounts.filter(({ owner }) => owner === 'platform')
   print(
@@ -114,12 +141,16 @@ export async function checkRelease(
   if (declared.valuesFrom.length > 0) {
     print(`values that it takes from references (${declared.valuesFrom.join(', ')}) are not read`)
   }
-  const hasWebhook = rules.sources.some(({ kind }) => kind === 'Webhook')
-  if (hasWebhook) print(`${NOT_ASKED}: the accounts that a Webhook source would return are not shown`)
-  const all = [...problems, ...reservedNames(declared), ...findChartNameProblems(rules, release, accounts)]
-  const messages = [...all.map(({ cause }) => cause), ...declared.causes]
-    .filter(({ message }) => !message.endsWith(NOT_ASKED))
-    .map(describeCause)
+  if (offline.length < rules.sources.length)
+    print(`${NOT_ASKED}: the accounts that a Webhook source would return are not shown`)
+  const found = [
+    ...problems.map(({ cause }) => toFinding('InvalidAccounts', cause)),
+    ...reservedNames(declared).map(({ cause }) => toFinding('ReservedUsername', cause)),
+    ...findChartNameProblems(rules, release, accounts).map(({ cause }) =>
+      toFinding('InvalidAccounts', cause),
+    ),
+    ...declared.causes.map((cause) => toFinding('InvalidAccounts', cause)),
+  ]
 
   const served = { release, rules }
   const legacy = findLegacyCandidates(input, served, readNamespace(object)).map((each) =>
@@ -131,11 +162,10 @@ export async function checkRelease(
     ...findLegacyPasswords(served, accounts, legacy),
     ...(isFromCluster ? await findMissingWiring(served, accounts) : []),
   ]
-  const warnings = unused.map(({ problem, remedy }) => `${problem}: ${remedy}`)
   return {
-    problems: messages,
-    warnings: distinct([
-      ...warnings,
+    problems: found,
+    warnings: collect([
+      ...unused,
       ...warnOfNullUsers(object, rules),
       ...compareWhenWithValues(rules, release.spec.values),
       findReleaseNameProblem(object),
@@ -143,15 +173,24 @@ export async function checkRelease(
   }
 }
 
+const toFinding = (reason: string, cause: Cause): Finding => ({
+  reason,
+  message: describeCause(cause),
+  subject: cause.field,
+})
+
 /** Warns about each user whose value is null, as in `app_rw:` with nothing after the colon. It gets no account. */
-export function warnOfNullUsers(release: Json, { sources, schema }: CredentialRules): readonly string[] {
+export function warnOfNullUsers(release: Json, { sources, schema }: CredentialRules): readonly Finding[] {
   const values = read(Object, at(release, 'spec', 'values'))
   return sources
     .flatMap((source) => source.entries?.({ values, schema }) ?? [])
     .filter(({ within, username }) => at(values, ...within.split('.'), username) === null)
-    .map(
-      ({ within, username }) =>
-        `spec.values.${within}[${quote(username)}]: is null, which Helm reads as a removed user: write {} after the colon`,
+    .map(({ within, username }) =>
+      finding(
+        'NullUser',
+        `spec.values.${within}[${quote(username)}]: is null, which Helm reads as a removed user`,
+        'write {} after the colon',
+      ),
     )
 }
 
@@ -177,14 +216,15 @@ export async function checkReleaseDraft(
   if (problems.length === 0)
     return { problems, warnings, summary: `accounts from the definition ${quote(rules.definition)}` }
   if (placeholders.length === 0 && !isPatch) return { problems, warnings }
-  const reserved = reservedNames(await resolveDeclared(rules, toRelease(object))).map(({ cause }) =>
-    describeCause(cause),
-  )
+  const isCertain = ({ reason }: Finding) => reason === 'ReservedUsername'
   const uncertain = problems
-    .filter((problem) => !reserved.includes(problem))
-    .map(
-      (problem) =>
-        `${problem}. This may be due to a placeholder or a patch: check the rendered or decrypted manifest too`,
+    .filter((problem) => !isCertain(problem))
+    .map(({ message }) =>
+      finding(
+        'Placeholder',
+        `${message}. This may be due to a placeholder or a patch`,
+        'check the rendered or decrypted manifest too',
+      ),
     )
-  return { problems: reserved, warnings: [...uncertain, ...warnings] }
+  return { problems: problems.filter(isCertain), warnings: [...uncertain, ...warnings] }
 }

@@ -1,5 +1,6 @@
 /** Finds containers of applications that save their password, and that a rotation would therefore lock out. */
 
+import { type Finding, finding } from '../../core/finding.ts'
 import { at, type Json } from '../../core/json.ts'
 import { read } from '../../core/shape.ts'
 import { type ContainerSpec, isSecret, type KeyRef } from '../../k8s/pods/spec.ts'
@@ -61,7 +62,7 @@ export function describeSavedPassword(
   saving: SavingContainer,
   secret: string,
   lookup: Lookup,
-): string | undefined {
+): Finding | undefined {
   if (!maySupplyPassword(saving, secret)) return undefined
   const { title, place, overrides } = saving.application
   const variables = readVariables(saving.container, lookup)
@@ -73,5 +74,9 @@ export function describeSavedPassword(
     missing.length > 0
       ? `set ${missing.map((override) => describeOverride(override)).join(', and ')}`
       : 'do not rotate this Login, because the image has no setting that replaces the saved password'
-  return `runs ${title}, which saves its password in ${place} and is locked out by a rotation: ${remedy} (docs/applications/helm-charts.md)`
+  return finding(
+    'SavedPassword',
+    `runs ${title}, which saves its password in ${place} and is locked out by a rotation`,
+    `${remedy} (docs/applications/helm-charts.md)`,
+  )
 }

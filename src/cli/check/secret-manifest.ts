@@ -1,4 +1,5 @@
 /** Parses a Secret manifest. */
+import { type Finding, finding } from '../../core/finding.ts'
 import { at, type Json, textAt } from '../../core/json.ts'
 import { read } from '../../core/shape.ts'
 import { encodeData, fromBase64 } from '../../core/text.ts'
@@ -7,6 +8,7 @@ import { identifyDeclarer } from '../../credentials/secret/ownership.ts'
 import { readPerson, readTeam } from '../../credentials/team/secrets.ts'
 import type { Secret } from '../../k8s/objects.ts'
 import { metadataOf } from '../shared/manifests/files.ts'
+import { invalidField } from './outcome.ts'
 
 export const entriesAt = (object: Json, ...path: readonly string[]) =>
   Object.entries(read(Object, at(object, ...path)))
@@ -35,15 +37,17 @@ export const belongsToTemplate = (object: Json): boolean => identifyDeclarer(toS
 export const belongsToTeam = (secret: Secret): boolean => Boolean(readTeam(secret) ?? readPerson(secret))
 
 /** What keeps a manifest from being read as a Secret. */
-export function findSyntaxProblems(object: Json): readonly string[] {
-  if ((object.apiVersion ?? 'v1') !== 'v1') return ['apiVersion: must be v1']
+export function findSyntaxProblems(object: Json): readonly Finding[] {
+  if ((object.apiVersion ?? 'v1') !== 'v1') return [invalidField('apiVersion', 'must be v1')]
   const values = ['metadata.labels', 'metadata.annotations', 'stringData', 'data'].flatMap((map) =>
     entriesAt(object, ...map.split('.')).map(([key, value]) => ({ map, key, value: value ?? '' })),
   )
   return values.flatMap(({ map, key, value }) => {
     const field = `${map}[${JSON.stringify(key)}]`
-    if (typeof value !== 'string') return `${field} must be a string: quote it`
-    return map === 'data' && !isBase64(value) ? `${field} is not base64: use stringData` : []
+    if (typeof value !== 'string') return finding('Invalid', `${field} must be a string`, 'quote it')
+    return map === 'data' && !isBase64(value)
+      ? finding('Invalid', `${field} is not base64`, 'use stringData')
+      : []
   })
 }
 

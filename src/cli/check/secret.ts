@@ -1,4 +1,5 @@
 /** Checks Secrets that declare themselves, and the objects that write them. */
+import { collect, type Finding, finding, withReason } from '../../core/finding.ts'
 import { type Json, own, textAt } from '../../core/json.ts'
 import { readDeclaration, warningsAbout } from '../../credentials/find/declared-by-secret.ts'
 import { credentialNamedBy, SECRET_SUFFIX } from '../../credentials/naming.ts'
@@ -34,25 +35,44 @@ export function checkSecret(object: Json, input: Input, draft = asFinished(objec
   const team = readTeam(secret)
   if (team) return { problems: [], summary: `credential ${teamCredential(team)} (team)`, warnings: [] }
   const declared = readDeclaration(judged)
-  if (!declared.ok) return failed([...declared.failure, name.includes(`${SECRET_SUFFIX}-`) && SUFFIXED])
+  if (!declared.ok)
+    return failed(
+      [...declared.problems, name.includes(`${SECRET_SUFFIX}-`) && SUFFIXED].map((each) =>
+        withReason('NotDeclared', each),
+      ),
+    )
 
   const { username, format, key } = declared.value
   const isComparable = knowsStorage(draft)
   const obstacle = isComparable && formatObstacle(secret, format)
   const undoing = findUndoing(draft.known, secret, key)
   const problem =
-    (isComparable && rejectedByEngine(username, format, secret.metadata.labels)) ||
+    (isComparable &&
+      withReason('ReservedUsername', rejectedByEngine(username, format, secret.metadata.labels))) ||
     (secret.immutable === true &&
-      'it is immutable: remove "immutable", so that the mint service can update it') ||
-    (obstacle && `${obstacle.why}: ${obstacle.advice}`) ||
-    (undoing && `${undoing}: applying the manifest again would discard the minted password`) ||
-    readMaxTtl(secret).problem ||
-    findAddressProblem(secret) ||
-    readTls(secret).problems[0] ||
+      finding(
+        'Immutable',
+        'it is immutable',
+        'remove "immutable", so that the mint service can update it',
+      )) ||
+    (obstacle && finding('WrongFormat', obstacle.why, obstacle.advice)) ||
+    (undoing &&
+      finding(
+        'PasswordInManifest',
+        'applying the manifest again would discard the minted password',
+        undoing,
+      )) ||
+    withReason(
+      'Invalid',
+      readMaxTtl(secret).problem || findAddressProblem(secret) || readTls(secret).problems[0],
+    ) ||
     findDeliverToProblem(secret, input)
   if (problem) return failed([problem])
   const credential = `credential ${credentialNamedBy(name) ?? name}`
-  const ofAnnotations = distinct([...findUnknown(secret), warnOfPasswordOption(secret)])
+  const ofAnnotations = collect([
+    ...findUnknown(secret),
+    withReason('PasswordInAddress', warnOfPasswordOption(secret)),
+  ])
   if (!isComparable) return { problems: [], summary: credential, warnings: ofAnnotations }
 
   const { problems, warnings } = compareWithOperators(
@@ -67,7 +87,7 @@ export function checkSecret(object: Json, input: Input, draft = asFinished(objec
   return {
     problems: [],
     summary: distinct([summary, describeUnknownReaders(secret, input)]).join('; '),
-    warnings: distinct([...ofAnnotations, ...warnings]),
+    warnings: collect([...ofAnnotations, ...warnings]),
   }
 }
 
@@ -94,12 +114,14 @@ const KNOWN = [...DECLARING, ...RECORDING, ...OF_TUNNEL]
  * Warns about unknown annotations with mintonce's prefix. A misspelt `template` would write the bare value, and a
  * misspelt `max-ttl` would limit nothing.
  */
-const findUnknown = ({ metadata }: Secret): readonly string[] =>
+const findUnknown = ({ metadata }: Secret): readonly Finding[] =>
   Object.keys(metadata.annotations ?? {})
     .filter((key) => key.startsWith(PREFIX) && !KNOWN.includes(key.slice(PREFIX.length)))
-    .map(
-      (key) =>
+    .map((key) =>
+      finding(
+        'UnknownAnnotation',
         `the annotation ${JSON.stringify(key)} is ignored: the known ones end in ${DECLARING.join(', ')}`,
+      ),
     )
 
 /**
@@ -121,7 +143,7 @@ export const writesAccountSecret = (object: Json): boolean => findAccountTargets
 
 /** Checks an object that writes account Secrets, such as an ExternalSecret. */
 export function checkWriter(object: Json, input: Input): Outcome {
-  const [problems, warnings]: [string[], string[]] = [[], []]
+  const [problems, warnings]: [Finding[], Finding[]] = [[], []]
   for (const { name, mergedKeys } of findAccountTargets(object)) {
     const secret = input.secrets(name, readNamespace(object), 1)[0]?.object
     const declared = secret && readDeclaration(toSecret(secret))
@@ -130,11 +152,24 @@ export function checkWriter(object: Json, input: Input): Outcome {
     const target = `Secret ${JSON.stringify(name)}`
     if (!keys)
       problems.push(
-        `it would own ${target}, and overwrite every minted or revoked password: declare that Secret in a plain manifest, which holds no password`,
+        finding(
+          'OtherWriter',
+          `it would own ${target}, and overwrite every minted or revoked password`,
+          'declare that Secret in a plain manifest, which holds no password',
+        ),
       )
     else if (keys.includes(key))
-      problems.push(`it would overwrite every minted or revoked password in ${target}: remove the key ${key}`)
-    else warnings.push(`it writes to ${target}: make sure that it never sets the key ${key}`)
+      problems.push(
+        finding(
+          'OtherWriter',
+          `it would overwrite every minted or revoked password in ${target}`,
+          `remove the key ${key}`,
+        ),
+      )
+    else
+      warnings.push(
+        finding('OtherWriter', `it writes to ${target}`, `make sure that it never sets the key ${key}`),
+      )
   }
   return { problems, warnings }
 }

@@ -1,4 +1,5 @@
 /** Checks a PostgreSQL connection service file in a Login's `spec.secret.data`. */
+import { type Finding, finding } from '../../core/finding.ts'
 import { percentEncode } from '../../core/template.ts'
 import { hasPlaceholder } from '../shared/manifests/placeholder.ts'
 import { quote } from '../shared/manifests/sentences.ts'
@@ -12,15 +13,18 @@ const ENCODED_USER = /^ *user *= *\{username\} *$/m
 export function warnOfEncodedUsername(
   { data }: LoginManifest,
   accounts: readonly DeclaredAccount[],
-): readonly string[] {
+): readonly Finding[] {
   const affected = accounts.find(
     ({ username }) => !hasPlaceholder(username) && percentEncode(username) !== username,
   )
   if (!affected) return []
   return Object.entries(data)
     .filter(([, template]) => SECTION.test(template) && ENCODED_USER.test(template))
-    .map(
-      ([key]) =>
-        `spec.secret.data[${quote(key)}] looks like a service file, but {username} percent-encodes ${quote(affected.username)}, so the server would reject it: use {rawUsername} instead`,
+    .map(([key]) =>
+      finding(
+        'EncodedUsername',
+        `spec.secret.data[${quote(key)}] looks like a service file, but {username} percent-encodes ${quote(affected.username)}, so the server would reject it`,
+        'use {rawUsername} instead',
+      ),
     )
 }

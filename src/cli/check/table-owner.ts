@@ -2,8 +2,10 @@
  * Checks that the accounts of a Login act as one role. In PostgreSQL, a table belongs to the role that created it, so
  * two alternating accounts could not otherwise use each other's tables (docs/databases/postgresql-roles.md).
  */
+import { finding } from '../../core/finding.ts'
 import { textAt } from '../../core/json.ts'
 import { parseServiceHost } from '../../core/service-host.ts'
+import { identifier } from '../../databases/postgresql/client.ts'
 import type { Sentence } from '../../engines/engine.ts'
 import { keyOf } from '../../engines/lookup.ts'
 import { distinct, quote } from '../shared/manifests/sentences.ts'
@@ -35,25 +37,33 @@ export function checkTableOwner(
   if (unset.length === 0)
     return {
       problems: [],
-      warnings: dropped.map((cause) => `${cause}: remove that option, since the database sets the role`),
+      warnings: dropped.map((cause) =>
+        finding('RoleOptionDropped', cause, 'remove that option, since the database sets the role'),
+      ),
     }
   if (dropped.length > 0)
     return failed(
-      dropped.map(
-        (cause) => `${cause}, so new tables may get the wrong owner: remove that option, and ${run} ${PAGE}`,
+      dropped.map((cause) =>
+        finding(
+          'RoleOptionDropped',
+          `${cause}, so new tables may get the wrong owner`,
+          `remove that option, and ${run} ${PAGE}`,
+        ),
       ),
     )
 
   const takeTurns = accounts.length > 1 && accounts.every(isInPostgres)
   if (!takeTurns || setsRoleOnConnect(login)) return { problems: [], warnings: [] }
-  const warning = `no ${input.isLive ? 'object in the cluster' : 'manifest'} shows that the accounts act as one role. Unless the database has that setting, PostgreSQL denies each account the tables that the other creates: ${run} ${PAGE}`
+  const warning = finding(
+    'NoSharedRole',
+    `no ${input.isLive ? 'object in the cluster' : 'manifest'} shows that the accounts act as one role. Unless the database has that setting, PostgreSQL denies each account the tables that the other creates`,
+    `${run} ${PAGE}`,
+  )
   return { problems: [], warnings: [warning] }
 }
 
 const isInPostgres = ({ format, roles }: DeclaredAccount): boolean =>
   format === 'scram-sha-256' || roles.length > 0
-
-const identifier = (name: string): string => `"${name.replaceAll('"', '""')}"`
 
 /** The role that all accounts belong to, if there is exactly one. PostgreSQL's predefined roles own no tables. */
 function findOwner(accounts: readonly DeclaredAccount[]): string {
@@ -107,7 +117,7 @@ function findHosts(key: string, value: string): readonly string[] {
   return distinct(lists).flatMap((list) => list.split(',').map((host) => host.replace(/:\d*$/, '')))
 }
 
-/** Whether the client asks for the role in every connection, as earlier versions advised. */
+/** Whether the client asks for the role in every connection, so that the database need not set it. */
 function setsRoleOnConnect({ data }: LoginManifest): boolean {
   const values = Object.values(data)
   const urls = values.filter((value) => POSTGRES_URL.test(value))

@@ -1,4 +1,5 @@
 /** Checks the fields of a CredentialTemplate that the mint service reads. The others belong to the platform. */
+import { type Finding, finding, prefix } from '../../core/finding.ts'
 import { at, type Json, own, textAt } from '../../core/json.ts'
 import { formatForStatus } from '../../core/message.ts'
 import { read } from '../../core/shape.ts'
@@ -12,7 +13,7 @@ import { hasPlaceholder } from '../shared/manifests/placeholder.ts'
 import { quote } from '../shared/manifests/sentences.ts'
 import { asFinished } from './draft/draft.ts'
 import { groupOf } from './kinds.ts'
-import { failed, type Outcome } from './outcome.ts'
+import { failed, invalid, type Outcome } from './outcome.ts'
 
 /**
  * Whether the object is meant as a CredentialTemplate of Cozystack, because other projects have that kind too. A
@@ -25,12 +26,20 @@ export const isTemplate = (object: Json): boolean =>
  * Explains why mintonce cannot mint a template's account. The platform accepts such a template, so this is only a
  * warning.
  */
-export function whyUnsupported({ spec }: Json): string | undefined {
+export function whyUnsupported({ spec }: Json): Finding | undefined {
   if (own(spec, 'bucketAccess'))
-    return "spec.bucketAccess is set, so an object store issues the keys: use the platform's own API"
+    return finding(
+      'Unsupported',
+      'spec.bucketAccess is set, so an object store issues the keys',
+      "use the platform's own API",
+    )
   const format = textAt(spec, 'format', 'name')
   if (!format || formats.has(format) || hasPlaceholder(format)) return undefined
-  return `spec.format.name ${quote(format)} is not a built-in format: use the platform's own API, or one of ${[...formats.keys()].join(', ')}`
+  return finding(
+    'Unsupported',
+    `spec.format.name ${quote(format)} is not a built-in format`,
+    `use the platform's own API, or one of ${[...formats.keys()].join(', ')}`,
+  )
 }
 
 const TEXT: Schema = { type: 'string' }
@@ -52,26 +61,29 @@ const findFieldProblems = (object: Json): readonly string[] =>
 export function checkTemplate(object: Json, { known, isPatch } = asFinished(object)): Outcome {
   if (isPatch) return failed([])
   const unsupported = whyUnsupported(object)
-  if (unsupported) return { problems: [], warnings: [`mintonce cannot mint this account. ${unsupported}`] }
+  if (unsupported)
+    return { problems: [], warnings: [prefix('mintonce cannot mint this account.', unsupported)] }
 
   const name = textAt(known, 'metadata', 'name')
   const username = textAt(known, 'spec', 'username')
   const badUsername = username && usernameProblem(username)
   const metadataProblems = findMetadataProblems(read(Object, known.metadata))
-  const outcome = failed([
-    object.apiVersion !== TEMPLATE_KIND.apiVersion && `apiVersion: must be ${TEMPLATE_KIND.apiVersion}`,
-    ...metadataProblems,
-    metadataProblems.length === 0 &&
-      name &&
-      !credentialNamedBy(name + SECRET_SUFFIX) &&
-      `metadata.name: must leave room for the ending ${SECRET_SUFFIX} of its Secret: use at most ${253 - SECRET_SUFFIX.length} characters`,
-    ...findFieldProblems(known),
-    badUsername && `spec.username: ${badUsername}`,
-    ...findLabelProblems('spec.secret', {
-      labels: read(Object, at(known, 'spec', 'secret', 'labels')),
-      annotations: {},
-    }),
-  ])
+  const outcome = failed(
+    invalid([
+      object.apiVersion !== TEMPLATE_KIND.apiVersion && `apiVersion: must be ${TEMPLATE_KIND.apiVersion}`,
+      ...metadataProblems,
+      metadataProblems.length === 0 &&
+        name &&
+        !credentialNamedBy(name + SECRET_SUFFIX) &&
+        `metadata.name: must leave room for the ending ${SECRET_SUFFIX} of its Secret: use at most ${253 - SECRET_SUFFIX.length} characters`,
+      ...findFieldProblems(known),
+      badUsername && `spec.username: ${badUsername}`,
+      ...findLabelProblems('spec.secret', {
+        labels: read(Object, at(known, 'spec', 'secret', 'labels')),
+        annotations: {},
+      }),
+    ]),
+  )
   if (outcome.problems.length > 0) return outcome
   const user = username === undefined ? 'unknown' : quote(username)
   const format = textAt(known, 'spec', 'format', 'name') ?? 'unknown'

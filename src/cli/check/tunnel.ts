@@ -1,7 +1,7 @@
 /** Checks `spec.server.tunnel` of an AccountSet against the Services in the input. `doctor` reads the live Service instead. */
+import { type Finding, finding, type Maybe, prefix, type Remark, withReason } from '../../core/finding.ts'
 import type { Json } from '../../core/json.ts'
 import { read } from '../../core/shape.ts'
-import type { Sentence } from '../../engines/engine.ts'
 import { keyOf } from '../../engines/lookup.ts'
 import { hasPlaceholder } from '../shared/manifests/placeholder.ts'
 import { quote } from '../shared/manifests/sentences.ts'
@@ -10,35 +10,36 @@ import { FEW, type Input } from './input.ts'
 
 const SERVICE = { spec: { type: String, ports: [{ port: Number }] } }
 
-interface Mismatch {
-  /** What is wrong, as a phrase that follows the name of the Service. */
-  readonly problem: string
-  readonly remedy: string
-}
-
-/** Why no tunnel can be opened to this port of the Service. */
-export function findServiceMismatch(service: Json, port: number | undefined): Mismatch | undefined {
+/** Why no tunnel can be opened to this port of the Service. The message follows the name of the Service. */
+export function findServiceMismatch(
+  service: Json,
+  port: number | undefined,
+): (Remark & { readonly remedy: string }) | undefined {
   const { type, ports } = read(SERVICE, service).spec
   if (type === 'ExternalName')
     return {
-      problem: 'is of type ExternalName, which has no pod',
+      message: 'is of type ExternalName, which has no pod',
       remedy: 'use a relay (see docs/databases/private-databases.md)',
     }
   const numbers = ports.map((each) => each.port)
   // A port that is not a number is a placeholder.
   if (port === undefined || numbers.includes(undefined) || numbers.includes(port)) return undefined
   const others = numbers.length > 0 ? ` (it has ${numbers.join(', ')})` : ''
-  return { problem: `has no port ${port}${others}`, remedy: 'correct spec.server.tunnel.port' }
+  return { message: `has no port ${port}${others}`, remedy: 'correct spec.server.tunnel.port' }
 }
 
-export function warnOfTunnel({ spec, namespace }: AccountSetManifest, input: Input): Sentence {
+export function warnOfTunnel({ spec, namespace }: AccountSetManifest, input: Input): Maybe<Finding> {
   const { service: name, port } = spec.server.tunnel
   if (input.isLive || name === '' || hasPlaceholder(name)) return undefined
   const subject = `spec.server.tunnel names Service ${quote(name)}, which`
   const services = input.objects(keyOf('Service', name), namespace, FEW).filter((each) => !each.isWorkload)
   if (services.length === 0)
-    return `${subject} is not in the input: include the relay's manifest, or correct the name`
+    return finding(
+      'TunnelUnusable',
+      `${subject} is not in the input`,
+      "include the relay's manifest, or correct the name",
+    )
   const mismatches = services.map(({ object }) => findServiceMismatch(object, port))
   const [first] = mismatches
-  return first && mismatches.every(Boolean) && `${subject} ${first.problem}: ${first.remedy}`
+  return first && mismatches.every(Boolean) && withReason('TunnelUnusable', prefix(subject, first))
 }

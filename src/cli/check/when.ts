@@ -2,12 +2,13 @@
  * Finds a misspelled `when` of a Static source. An absent setting counts as true, so the account would always exist. A
  * schema that forbids the field is already a problem of the definition.
  */
+import { collect, type Finding, finding } from '../../core/finding.ts'
 import { at, type Json, own } from '../../core/json.ts'
 import { read } from '../../core/shape.ts'
 import { ROOT } from '../../definitions/block.ts'
 import type { CredentialRules } from '../../definitions/rules.ts'
 import { schemaAt } from '../../definitions/values.ts'
-import { distinct, quote } from '../shared/manifests/sentences.ts'
+import { quote } from '../shared/manifests/sentences.ts'
 import { isSimilar } from './misspelled-type.ts'
 
 const CONSEQUENCE = 'An absent setting counts as true, so the account exists'
@@ -38,12 +39,16 @@ function findIntended(path: string, root: unknown, fieldsOf: (node: unknown) => 
   return intended.join('.')
 }
 
-export function compareWhenWithSchema(rules: CredentialRules): readonly string[] {
+export function compareWhenWithSchema(rules: CredentialRules): readonly Finding[] {
   if (Object.keys(propertiesOf(rules.schema)).length === 0) return []
   return findUndescribed(rules).map(({ when, field }) => {
     const intended = findIntended(when, rules.schema, propertiesOf)
     const remedy = intended ? `did you mean ${intended}?` : 'correct the name, or add the field to the schema'
-    return `${field}: openAPISchema has no field ${quote(when)}. ${CONSEQUENCE}: ${remedy}`
+    return finding(
+      'MisspelledWhen',
+      `${field}: openAPISchema has no field ${quote(when)}. ${CONSEQUENCE}`,
+      remedy,
+    )
   })
 }
 
@@ -51,14 +56,18 @@ export function compareWhenWithSchema(rules: CredentialRules): readonly string[]
  * Finds a misspelled `when` by comparing it with the values of a release. Without a schema, only they can reveal the
  * typo.
  */
-export const compareWhenWithValues = (rules: CredentialRules, values: unknown): readonly string[] =>
-  distinct(
+export const compareWhenWithValues = (rules: CredentialRules, values: unknown): readonly Finding[] =>
+  collect(
     findUndescribed(rules).map(({ when, field }) => {
       const intended = findIntended(when, values, (node) => read(Object, node)) ?? when
       return (
         intended !== when &&
         typeof at(values, ...intended.split('.')) === 'boolean' &&
-        `spec.values has ${quote(intended)}, but ${field} of the definition ${quote(rules.definition)} is ${quote(when)}. ${CONSEQUENCE}: correct one of the names`
+        finding(
+          'MisspelledWhen',
+          `spec.values has ${quote(intended)}, but ${field} of the definition ${quote(rules.definition)} is ${quote(when)}. ${CONSEQUENCE}`,
+          'correct one of the names',
+        )
       )
     }),
   )

@@ -13,8 +13,7 @@ import { quote } from '../shared/manifests/sentences.ts'
 import { type CheckResult, error, fine, MAX_TEXT_BYTES, orOk, PATIENCE_MS, warning } from './finding.ts'
 import { type Installation, KUBECTL, servedNamespaces, servesNamespace, upgrade } from './installation.ts'
 import type { Live } from './live.ts'
-import { toRemarks } from './remarks.ts'
-import { fitWarning } from './shared-reports.ts'
+import { toResults } from './outcomes.ts'
 
 /**
  * Checks the AccountSets, and finds account Secrets whose AccountSet is gone. `installation` is undefined if none was
@@ -31,7 +30,7 @@ export function checkAccountSets(
       ...checkProgress(set, installation, chartUpgrade),
       ...warnOfStrayUsers(set),
       ...warnOfRepeatedRepairs(set),
-      ...toRemarks('accountset', set.metadata, checkAccountSet(manifestOf(set), input)),
+      ...toResults('accountset', set.metadata, checkAccountSet(manifestOf(set), input)),
     ]),
     ...findMissingSets(accounts, accountSets),
   ]
@@ -42,7 +41,7 @@ export function checkAccountSets(
 const nameOf = ({ name, namespace }: AccountSet['metadata']): string => `accountset/${name} in ${namespace}`
 
 function checkProgress(
-  { metadata, spec, status }: AccountSet,
+  { metadata, status }: AccountSet,
   installation: Installation | undefined,
   chartUpgrade: string | undefined,
 ) {
@@ -54,29 +53,27 @@ function checkProgress(
   const ready = status?.conditions?.find(({ type }) => type === 'Ready')
   if (ready?.observedGeneration !== generation) {
     const remedy = `${KUBECTL} logs deployment/mintonce-operator`
-    return [(ready ? warning : error)(object, 'no operator has seen its spec yet', remedy, ['operator'])]
-  }
-  if (spec.teams?.length && ready.status === 'True' && !status?.teams) {
-    const problem = 'its operator does not know teams, so their members cannot mint'
-    return [error(object, problem, 'upgrade the operator to the version of this command')]
-  }
-  if (spec.server.poolerAuth && ready.status === 'True' && !status?.poolerAuth) {
-    const problem = 'its operator does not support poolerAuth, so PgBouncer rejects every new password'
-    return [error(object, problem, 'upgrade the operator to the version of this command')]
+    return [
+      (ready ? warning : error)('NotReconciled', object, 'no operator has seen its spec yet', remedy, [
+        'operator',
+      ]),
+    ]
   }
   const remedy = 'follow the message, or see "The status" in docs/databases/accountsets.md'
-  const warnings = listWarnings(status).map((text) => warning(object, fitFinding(text), remedy))
+  const warnings = listWarnings(status).map((text) =>
+    warning('StatusWarning', object, fitFinding(text), remedy),
+  )
   if (ready.status === 'True') return warnings
   // A new server may still be starting.
   const mayPass = ready.reason !== 'UserFailed' && age(ready.lastTransitionTime) < PATIENCE_MS
   const problem = `${ready.reason} since ${ready.lastTransitionTime}: ${ready.message}`
-  return [(mayPass ? warning : error)(object, fitFinding(problem), remedy), ...warnings]
+  return [(mayPass ? warning : error)(ready.reason, object, fitFinding(problem), remedy), ...warnings]
 }
 
 /** Lists the warnings in the status. Each appears once, after the Credentials that share it. */
 function listWarnings(status: AccountSet['status']): readonly string[] {
   const all = [...(status?.users ?? []), ...(status?.teams ?? [])].flatMap((row) =>
-    (row.warnings ?? []).map((text) => ({ credential: row.credential, text: fitWarning(text, row) })),
+    (row.warnings ?? []).map((text) => ({ credential: row.credential, text })),
   )
   return [...Map.groupBy(all, ({ text }) => text)].map(
     ([text, rows]) => `${shortList(rows.map(({ credential }) => credential))}: ${text}`,
@@ -89,7 +86,12 @@ const fitFinding = (text: string): string =>
 /** Warns about users that can still log in without an entry. The operator's message is used as the remedy. */
 const warnOfStrayUsers = ({ metadata, status }: AccountSet): readonly CheckResult[] =>
   (status?.strayUsers ?? []).map(({ username, message }) =>
-    warning(nameOf(metadata), `its user ${quote(username)} can still log in, but has no entry`, message),
+    warning(
+      'StrayUser',
+      nameOf(metadata),
+      `its user ${quote(username)} can still log in, but has no entry`,
+      message,
+    ),
   )
 
 function warnOfRepeatedRepairs({ metadata, status }: AccountSet): readonly CheckResult[] {
@@ -97,6 +99,7 @@ function warnOfRepeatedRepairs({ metadata, status }: AccountSet): readonly Check
   if (condition?.status !== 'True') return []
   return [
     warning(
+      'RepeatedRepairs',
       nameOf(metadata),
       `something keeps changing its users since ${condition.lastTransitionTime}`,
       condition.message,
@@ -133,6 +136,7 @@ function explainNoOperator(
       ? upgrade(release, 'operator.enabled=true')
       : 'kubectl apply -k deploy/operator # with your image'
     return error(
+      'ControllerMissing',
       object,
       'is missing, so password changes and revocations do not reach the databases of the AccountSets',
       remedy,
@@ -143,7 +147,12 @@ function explainNoOperator(
   const remedy = release
     ? (chartUpgrade ?? upgrade(release, `operator.namespaces={${[...served, namespace]}}`))
     : `add --namespace=${namespace} to its args, and bind its role there ("Add a namespace" in docs/installation/restricting-namespaces.md)`
-  return error(object, `does not serve the AccountSets in namespace ${namespace}`, remedy)
+  return error(
+    'NamespaceNotServed',
+    object,
+    `does not serve the AccountSets in namespace ${namespace}`,
+    remedy,
+  )
 }
 
 /**
@@ -163,6 +172,7 @@ function findMissingSets(
     .filter((each) => !existing.has(each))
     .map((each) =>
       warning(
+        'AccountSetMissing',
         `accountset/${each}`,
         'is gone, but its account Secrets remain. Their passwords may still work, and password changes and revocations do not reach the database',
         `create the AccountSet again. If its server is gone too, delete that namespace's Secrets with the label ${ACCOUNT_SET_LABEL}=${each.split(' ')[0]}`,

@@ -10,7 +10,7 @@ import { checkSecret, checkWriter } from '../check/secret.ts'
 import { age, type ClusterReader } from '../shared/cluster/reader.ts'
 import { type CheckResult, error, orOk, PATIENCE_MS, warning } from './finding.ts'
 import type { Live } from './live.ts'
-import { toRemark, toRemarks } from './remarks.ts'
+import { toResults } from './outcomes.ts'
 
 export async function checkAccounts(reader: ClusterReader, live: Live): Promise<readonly CheckResult[]> {
   const { accounts, neighbors, input } = live
@@ -22,14 +22,14 @@ export async function checkAccounts(reader: ClusterReader, live: Live): Promise<
       ? credential.stored.isSelfDeclared
       : (identifyDeclarer(secret) ?? 'secret') === 'secret'
     const remarks = isSelfDeclared
-      ? toRemarks('secret', secret.metadata, checkSecret({ ...secret }, input))
+      ? toResults('secret', secret.metadata, checkSecret({ ...secret }, input))
       : []
     found.push(...remarks)
     if (credential && !remarks.some(({ level }) => level === 'error'))
       found.push(...(await checkCredential(credential, objectsIn(credential.stored.namespace))))
   }
   for (const entry of neighbors)
-    found.push(...toRemarks(entry.kind.toLowerCase(), entry, checkWriter(entry.object, input)))
+    found.push(...toResults(entry.kind.toLowerCase(), entry, checkWriter(entry.object, input)))
   return orOk(`accounts: ${accounts.length}`, found)
 }
 
@@ -67,20 +67,24 @@ async function checkCredential(
 ): Promise<readonly CheckResult[]> {
   const object = `credential/${view.metadata.name} in ${stored.namespace}`
   const note = view.status.password.message
-  const found = note ? [toRemark(warning, 'credential', view.metadata, note)] : []
+  const found = note
+    ? [warning('StatusWarning', object, note, 'follow the message, or see docs/people/password-status.md')]
+    : []
   const { reason, message, report } = await judge(stored, { ...objects, failures: [] })
   if (reason === 'Failed') {
     const remedy =
       'correct the object that this message names (docs/people/password-status.md#the-applied-condition)'
-    found.push(error(object, `the password is not applied: ${message}`, remedy))
+    found.push(error('NotApplied', object, `the password is not applied: ${message}`, remedy))
   } else if (reason === 'Stale') {
     const newer = report?.hasOtherPassword ? ' The user can still log in with a newer one.' : ''
     const problem = `the password is not applied, because it was minted before a revocation.${newer} Mint a new password, or revoke the account (docs/operations/backup-and-restore.md#revoked-passwords)`
-    found.push(error(object, problem, `kubectl revoke -n ${stored.namespace} ${view.metadata.name} --wait`))
+    found.push(
+      error('StalePassword', object, problem, `kubectl revoke -n ${stored.namespace} ${view.metadata.name}`),
+    )
   } else if (reason === 'Pending' && stored.at && age(stored.at) > PATIENCE_MS) {
     const remedy =
       'check that the operator and the database are running (docs/people/password-status.md#the-applied-condition)'
-    found.push(warning(object, `since ${stored.at}, ${message}`, remedy))
+    found.push(warning('NotAppliedYet', object, `since ${stored.at}, ${message}`, remedy))
   }
   return found
 }

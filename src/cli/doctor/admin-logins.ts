@@ -31,6 +31,7 @@ export function checkAdminLogin(
   ]
   return [
     warning(
+      'RotatedAdminSecret',
       `login/${name} in ${namespace}`,
       `it overwrites the admin Secret ${quote(adminSecret)} if it rotates or its account Secret is recreated, which locks the operator out unless the server applies each new password. See "Detaching a Login from an admin Secret" in docs/operations/backup-and-restore.md`,
       `${commands.join(' && ')} # and remove the deleted objects from your manifests; not if the server applies each new password`,

@@ -30,6 +30,7 @@ export async function checkAdminToken(
   if (!lastWrite || age(lastWrite) < STALE_HOURS * 3_600_000) return []
   return [
     warning(
+      'TokenExpired',
       `accountset/${name} in ${namespace}`,
       `its admin token has probably expired, because Secret ${quote(adminSecret)} has not changed since ${lastWrite}`,
       `kubectl -n ${namespace} get cronjobs,jobs # check the one that refreshes the token (docs/databases/admin-tokens.md)`,

@@ -79,6 +79,7 @@ export function warnOfLeftovers(leftovers: readonly Leftover[]): readonly CheckR
   if (leftovers.length === 0) return []
   return [
     warning(
+      'LeftoverBinding',
       leftovers.map(({ role }) => `clusterrolebinding/${role}`).join(', '),
       'mintonce is restricted to some namespaces, but still has these permissions in all of them',
       explainRemoval(leftovers),

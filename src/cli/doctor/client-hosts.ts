@@ -20,6 +20,7 @@ export async function checkClientHost(
   if (!found || found.isAmbiguous) return []
   const report = (problem: string, remedy: string) => [
     warning(
+      'ClientHostUnusable',
       `accountset/${set.metadata.name} in ${set.metadata.namespace}`,
       `clients in this cluster cannot connect to spec.server.clientHost, because Service ${found.namespace}/${found.name} ${problem}`,
       remedy,

@@ -1,4 +1,5 @@
 /** Checks a platform: that its definitions still declare its accounts, and that its charts use them. */
+
 import type { V1APIResourceList } from '@kubernetes/client-node'
 import { forEachLimited } from '../../core/concurrency.ts'
 import { textAt } from '../../core/json.ts'
@@ -22,6 +23,7 @@ import { type ClusterReader, isForbidden } from '../shared/cluster/reader.ts'
 import { type CheckResult, error, orOk, warning } from './finding.ts'
 import type { Installation } from './installation.ts'
 import { type Live, namespacesOf } from './live.ts'
+import { toResults } from './outcomes.ts'
 import { checkReleasePermissions } from './permissions.ts'
 
 const NOT_CALLED: Webhooks = {
@@ -110,6 +112,7 @@ function describeLostBlock(kind: string, secrets: readonly StoredSecret[]): Chec
   const { name, namespace } = secrets[0]?.metadata ?? {}
   const others = secrets.length > 1 ? ` ${andMore(secrets.length - 1)}` : ''
   return warning(
+    'DefinitionLost',
     `kind ${kind}`,
     `no ApplicationDefinition declares its accounts, so minting fails with 404 for Secret ${namespace}/${name}${others}. An upgrade of the platform removes spec.credentials`,
     `put the block, as JSON, into the definition's annotation ${DEFINITION_ANNOTATION}, which an upgrade keeps (docs/platform/declaring-accounts.md)`,
@@ -122,7 +125,7 @@ function describeWrongDefinition(kind: string, { rulesFor }: Definitions): reado
   // The mint service may allow more hosts for webhooks than doctor assumes.
   if (rules.failure.field.includes('.webhook.')) return []
   const remedy = 'correct the definition, and try it with "mintonce check"'
-  return [error(`kind ${kind}`, toStatus(rules.failure, '').message, remedy)]
+  return [error('Invalid', `kind ${kind}`, toStatus(rules.failure, '').message, remedy)]
 }
 
 function listServedReleases(reader: ClusterReader, definitions: Definitions, namespace?: string) {
@@ -158,5 +161,5 @@ async function checkRelease(
     ...findLegacyPasswords(served, accounts, legacy),
     ...(await findMissingWiring(served, accounts)),
   ]
-  return unused.map(({ problem, remedy }) => warning(`helmrelease/${name} in ${namespace}`, problem, remedy))
+  return toResults('helmrelease', { name, namespace }, { problems: [], warnings: unused })
 }

@@ -26,8 +26,10 @@ import {
   type Check,
   type CheckResult,
   error,
-  type Finding,
   fine,
+  type ReportedFinding,
+  type ResultOfCheck,
+  skipForbidden,
   skipped,
   warning,
 } from './finding.ts'
@@ -47,7 +49,12 @@ import {
 import { checkDeployment, checkMintService } from './pods.ts'
 import { checkHardening } from './production/account-set.ts'
 import { checkSecretAccess, type Restriction } from './production/secret-access.ts'
-import { MANUAL_ITEMS, OTHER_NAMESPACES, UNREAD_ACCOUNT_SETS } from './production/unchecked.ts'
+import {
+  listUnreportedDenials,
+  MANUAL_ITEMS,
+  OTHER_NAMESPACES,
+  UNREAD_ACCOUNT_SETS,
+} from './production/unchecked.ts'
 import { checkProtection } from './protection.ts'
 import { checkServer, type DirectServer, skipServer } from './server.ts'
 import { checkApi, checkCaBundles, checkCertificate, checkRequest } from './serving.ts'
@@ -56,7 +63,7 @@ import { findUnguardedServiceAccounts } from './unguarded.ts'
 
 /** Collects findings. A call that fails aborts only its own check. */
 function createReport() {
-  const findings: Finding[] = []
+  const findings: ResultOfCheck[] = []
   async function attempt<T>(check: Check, work: () => Promise<T>): Promise<T | undefined> {
     try {
       return await work()
@@ -66,16 +73,14 @@ function createReport() {
         const { error: name, code } = describeCrash(cause)
         findings.push({
           check,
-          ...error('doctor', `this check crashed: ${code ?? name}`, 'please report it'),
+          ...error('Crashed', 'doctor', `this check crashed: ${code ?? name}`, 'please report it'),
         })
         return undefined
       }
-      const narrow = /^list .* in the cluster$/.test(cause.permission ?? '')
-        ? ', or name a namespace with -n'
-        : ''
       const remark = cause.permission
-        ? skipped('your permissions', `you may not ${cause.permission}`, `ask for that permission${narrow}`)
+        ? skipForbidden(cause.permission)
         : error(
+            'ReadFailed',
             'the cluster',
             cause.message,
             'check that "kubectl version" works with this kubeconfig, and try again',
@@ -104,8 +109,10 @@ export async function examine(
   fetch: Fetch,
   namespace: string | undefined,
   { server, isProduction = false }: Options = {},
-): Promise<readonly Finding[]> {
-  const [reader, report] = [createClusterReader(fetch), createReport()]
+): Promise<readonly ReportedFinding[]> {
+  const denied = new Set<string>()
+  const reader = createClusterReader(fetch, (permission) => denied.add(permission))
+  const report = createReport()
   const { findings, attempt, run } = report
   const version = await attempt('kubernetes', async () => {
     const answer = await reader.path<VersionInfo>('/version').catch((cause: Error) => {
@@ -136,7 +143,8 @@ export async function examine(
   if (isProduction) await examineProduction(reader, report, restriction, objects.accountSets, namespace)
   else if (installation)
     await run('account-sets', () => checkProtection(reader, installation, objects.accountSets ?? [], warning))
-  return arrange(findings)
+  if (isProduction) await run('production', () => listUnreportedDenials(denied, findings))
+  return arrange(findings, { isProduction })
 }
 
 /**
@@ -197,14 +205,19 @@ async function checkLeftovers(reader: ClusterReader): Promise<readonly CheckResu
   if (isAvailable || (namespace && namespace !== NAMESPACE)) {
     const problem = `doctor knows only the shipped names, and this installation is behind the Service ${namespace}/${service}`
     return [
-      skipped(`apiservice/${name}`, problem, 'check its pods manually'),
+      skipped('UnknownInstallation', `apiservice/${name}`, problem, 'check its pods manually'),
       ...(await checkRequest(reader, AGGREGATED_GROUP)),
     ]
   }
   const problem =
     'the Deployment mintonce/mintonce-apiserver is missing, and an APIService without pods keeps namespaces from being deleted'
   return [
-    error(`apiservice/${name}`, problem, `kubectl delete apiservice ${name} # or install mintonce again`),
+    error(
+      'ApiServiceLeftOver',
+      `apiservice/${name}`,
+      problem,
+      `kubectl delete apiservice ${name} # or install mintonce again`,
+    ),
   ]
 }
 
@@ -262,7 +275,12 @@ async function examineAccounts(
 ) {
   const { accounts = [], names = [] } = secrets ?? {}
   if (namespace && accounts.length === 0) {
-    const missing = error(`namespace/${namespace}`, 'does not exist', 'correct the name after -n')
+    const missing = error(
+      'NamespaceMissing',
+      `namespace/${namespace}`,
+      'does not exist',
+      'correct the name after -n',
+    )
     await run('namespaces', async () => ((await reader.get('v1/namespaces', namespace)) ? [] : [missing]))
   }
   // Every finding gets the same list, so that one upgrade does not undo another.

@@ -2,13 +2,10 @@
 
 import type { V1CronJob } from '@kubernetes/client-node'
 import { findScheduleProblem, nextScheduled } from '../../controllers/logins/schedule.ts'
-import { textAt } from '../../core/json.ts'
-import { ACCOUNT_SET_LABEL } from '../../core/labels.ts'
 import { shellWord } from '../../core/text.ts'
 import { credentialNamedBy } from '../../credentials/naming.ts'
 import { readExpiryTime, readMaxTtl } from '../../credentials/secret/expiry-time.ts'
 import type { StoredSecret } from '../../k8s/objects.ts'
-import { waitFlag } from '../../kubectl/revoke-command.ts'
 import { age, type ClusterReader } from '../shared/cluster/reader.ts'
 import { type CheckResult, error, fine, warning } from './finding.ts'
 import {
@@ -51,6 +48,7 @@ export async function checkExpiry(
   if (mode === 'off' && limited > 0)
     found.push(
       error(
+        'ExpiryOff',
         name,
         `MINTONCE_EXPIRY is off, but accounts have an expiry time or a max-ttl: ${limited}`,
         turnOn,
@@ -60,14 +58,20 @@ export async function checkExpiry(
     const problem = 'MINTONCE_EXPIRY is tick, but the CronJob mintonce-expiry is missing'
     found.push(
       knative
-        ? error(name, problem, restore(installation))
-        : warning(name, `${problem}: unless you send the tick yourself, no password expires`, turnOn),
+        ? error('CronJobMissing', name, problem, restore(installation))
+        : warning(
+            'CronJobMissing',
+            name,
+            `${problem}: unless you send the tick yourself, no password expires`,
+            turnOn,
+          ),
     )
   } else if (!expiry) found.push(fine(`MINTONCE_EXPIRY=${mode}`))
   // The manifests that have the webhooks have the sweep too.
   if (!sweep && setting(installation, 'MINTONCE_ADMISSION_PORT'))
     found.push(
       warning(
+        'CronJobMissing',
         'cronjob/mintonce-sweep',
         'is missing, so the Secrets of removed accounts stay',
         restore(installation),
@@ -90,6 +94,7 @@ function checkImage({ metadata, spec }: V1CronJob, installation: Installation): 
   if (!own || !wanted?.image || own.image === wanted.image) return []
   return [
     warning(
+      'ImageDiffers',
       job.name,
       `it has the image ${own.image}, but ${installation.name} has ${wanted.image}, so its runs may fail or follow another version`,
       `${KUBECTL} set image ${job.name} ${shellWord(`${own.name}=${wanted.image}`)} # and in your overlay`,
@@ -104,9 +109,11 @@ async function checkCronJob(
   const workload = toWorkload('cronjob', metadata, spec?.jobTemplate.spec?.template)
   const { name } = workload
   if (spec?.suspend && metadata?.name === 'mintonce-sweep')
-    return [warning(name, 'is suspended', 'resume it once no backup or restore is under way')]
+    return [warning('Suspended', name, 'is suspended', 'resume it once no backup or restore is under way')]
   if (spec?.suspend)
-    return [error(name, 'is suspended', `${KUBECTL} patch ${name} -p '{"spec":{"suspend":false}}'`)]
+    return [
+      error('Suspended', name, 'is suspended', `${KUBECTL} patch ${name} -p '{"spec":{"suspend":false}}'`),
+    ]
   const { lastScheduleTime, lastSuccessfulTime, active = [] } = status ?? {}
   const since = Date.now() - age(lastSuccessfulTime ?? metadata?.creationTimestamp)
   const due = findScheduleProblem(spec) ? undefined : nextScheduled(spec, since)
@@ -115,7 +122,7 @@ async function checkCronJob(
   const causes = (await checkPods(reader, workload)).filter(({ level }) => level === 'error')
   if (causes.length > 0) return causes
   const problem = `${hasFailed ? 'its last run failed' : 'it is late'}; the last success: ${lastSuccessfulTime ?? 'never'}`
-  return [error(name, problem, `${KUBECTL} describe ${name}`, ['rights', 'network'])]
+  return [error('CronJobFailing', name, problem, `${KUBECTL} describe ${name}`, ['rights', 'network'])]
 }
 
 export const checkOverdue = (secrets: readonly StoredSecret[]): readonly CheckResult[] =>
@@ -124,9 +131,8 @@ export const checkOverdue = (secrets: readonly StoredSecret[]): readonly CheckRe
     if (!deadline || !name || age(deadline) < SLACK_MS) return []
     const { namespace } = secret.metadata
     const problem = `its password should have expired at ${deadline}, but still works`
-    const wait = waitFlag(textAt(secret.metadata.labels, ACCOUNT_SET_LABEL))
-    const remedy = ['kubectl revoke -n', namespace, name, ...wait].join(' ')
-    return error(`credential/${name} in ${namespace}`, problem, remedy, [
+    const remedy = `kubectl revoke -n ${namespace} ${name}`
+    return error('Overdue', `credential/${name} in ${namespace}`, problem, remedy, [
       ...SERVING,
       'api',
       'namespaces',

@@ -46,5 +46,5 @@ function checkHistory(history: readonly Revision[]): readonly CheckResult[] {
   const remedy = good
     ? `helm rollback ${shellWord(release)} ${good.version} -n ${NAMESPACE} # then fix the cause and upgrade again`
     : `fix the cause that "helm history" shows, then ${again}`
-  return [warning(`Helm release ${release}`, problem, remedy)]
+  return [warning('ReleaseUnfinished', `Helm release ${release}`, problem, remedy)]
 }

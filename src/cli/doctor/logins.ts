@@ -3,7 +3,6 @@
 import { kubectlIn } from '../../controllers/logins/consumers/remedies.ts'
 import { hasOutage } from '../../controllers/logins/health/health.ts'
 import { REASONS } from '../../controllers/logins/status.ts'
-import { LOCKED_OUT } from '../../core/recognized-phrases.ts'
 import { shellWord } from '../../core/text.ts'
 import {
   findCondition,
@@ -18,7 +17,7 @@ import { age } from '../shared/cluster/reader.ts'
 import { type CheckResult, error, orOk, PATIENCE_MS, warning } from './finding.ts'
 import { type Installation, KUBECTL, servedNamespaces, servesNamespace, upgrade } from './installation.ts'
 import type { Live } from './live.ts'
-import { toRemark } from './remarks.ts'
+import { toResults } from './outcomes.ts'
 import { SERVING } from './serving.ts'
 import { isReportedByAccountSet } from './shared-reports.ts'
 
@@ -29,12 +28,6 @@ export function checkLogins(live: Live, installation: Installation | undefined):
   return logins.length > 0 ? orOk(`Logins: ${logins.length}`, found) : []
 }
 
-/** A remark, and the message that it was made from. */
-interface Said {
-  readonly remark: CheckResult
-  readonly message: string
-}
-
 /** The reasons of Ready whose causes the checks also find, with a more exact remedy than the status has. */
 const EXPLAINED_BY_CHECKS = ['WaitingForAccount', 'SecretUnusable', 'Invalid']
 
@@ -43,27 +36,21 @@ function examineLogin(
   { entries, input, accountSets }: Live,
   installation: Installation | undefined,
 ): readonly CheckResult[] {
-  const { problems, warnings } = checkLogin(entries.get(login)?.login ?? readLogin({ ...login }), input)
-  const ready = readyCondition(login)
-  const isExplained = problems.length > 0 && EXPLAINED_BY_CHECKS.includes(ready?.reason ?? '')
+  const outcome = checkLogin(entries.get(login)?.login ?? readLogin({ ...login }), input)
+  const reason = readyCondition(login)?.reason ?? ''
+  const isExplained = outcome.problems.length > 0 && EXPLAINED_BY_CHECKS.includes(reason)
   const progress = isExplained ? [] : checkProgress(login, installation)
-  const say = (level: typeof error) => (message: string) => ({
-    message,
-    remark: toRemark(level, 'login', login.metadata, message),
+  const obstacles = withoutRepeats(login, progress, {
+    rotatable: checkRotatable(login, accountSets),
+    checked: toResults('login', login.metadata, outcome),
   })
-  const fromReady = progress.map((remark) => ({ remark, message: remark.problem }))
   const degraded = checkDegraded(login)
-  const fromStatus = addNew(fromReady, [...checkRotatable(login, accountSets), ...degraded])
-  const all = addNew(fromStatus, [...problems.map(say(error)), ...warnings.map(say(warning))])
-  const [outage] = hasOutage(login) ? degraded : []
-  if (!outage) return [...checkRestarts(login), ...all.map(({ remark }) => remark)]
+  if (!hasOutage(login) || degraded.length === 0)
+    return [...checkRestarts(login), ...progress, ...degraded, ...obstacles]
 
   // During an outage, there must be one piece of advice. Warnings about the next rotation can wait.
-  const isCovered = ({ message, remark }: Said) =>
-    remark.level !== 'error' ||
-    message.includes(outage.message) ||
-    (ready?.reason === 'Revoked' && progress.includes(remark))
-  return [outage, ...all.filter((said) => !isCovered(said))].map(({ remark }) => remark)
+  const others = [...(reason === 'Revoked' ? [] : progress), ...obstacles]
+  return [...degraded, ...others.filter(({ level }) => level === 'error')]
 }
 
 /**
@@ -79,6 +66,7 @@ function checkRestarts(login: Login): readonly CheckResult[] {
     : [warning, 'It may still be starting']
   return listDownWorkloads(login.status?.restarts).map((workload) =>
     level(
+      'NoReadyPod',
       `login/${name} in ${namespace}`,
       `${workload} has no ready pod after a password change. ${cause}`,
       `${kubectlIn(namespace)} logs ${shellWord(workload)}`,
@@ -86,19 +74,24 @@ function checkRestarts(login: Login): readonly CheckResult[] {
   )
 }
 
-const addNew = (said: readonly Said[], more: readonly Said[]): readonly Said[] => [
-  ...said,
-  ...more.filter((each) => !said.some((earlier) => repeats(each, earlier))),
-]
-
 /**
- * Whether an earlier message already has this cause, unless only the new one is an error. The Login controller runs the
- * same checks, and Ready repeats their result while it blocks a rotation.
+ * Reports each obstacle to a rotation once. The Login controller runs the same checks as `doctor`. Rotatable shows its
+ * first result, and so does Ready while that blocks a rotation.
  */
-function repeats({ message, remark }: Said, earlier: Said): boolean {
-  const [cause = ''] = message.split(': ')
-  const isGraver = remark.level === 'error' && earlier.remark.level !== 'error'
-  return earlier.message.includes(cause) && !isGraver
+function withoutRepeats(
+  login: Login,
+  progress: readonly CheckResult[],
+  { rotatable, checked }: Record<'rotatable' | 'checked', readonly CheckResult[]>,
+): readonly CheckResult[] {
+  const condition = findCurrent(login, 'Rotatable')
+  if (condition?.status === 'False' && progress.some(({ reason }) => reason === 'RotationBlocked'))
+    return checked.filter(
+      ({ reason, subject }) => reason !== condition.reason || subject !== login.status?.waitingFor,
+    )
+  // The checks name every workload that has the obstacle, and give its remedy separately.
+  const isChecked = ({ reason, level }: CheckResult) =>
+    checked.some((each) => each.reason === reason && (each.level === 'error' || level !== 'error'))
+  return [...rotatable.filter((each) => !isChecked(each)), ...checked]
 }
 
 /** Returns a condition only if it is about the current spec. One about an earlier spec may no longer hold. */
@@ -107,29 +100,25 @@ function findCurrent(login: Login, type: LoginCondition['type']): LoginCondition
   return condition?.observedGeneration === login.metadata.generation ? condition : undefined
 }
 
-function checkRotatable(login: Login, accountSets: Live['accountSets']): readonly Said[] {
+function checkRotatable(login: Login, accountSets: Live['accountSets']): readonly CheckResult[] {
   const condition = findCurrent(login, 'Rotatable')
   if (!condition || condition.status === 'True') return []
   if (isReportedByAccountSet(login, accountSets, condition.reason)) return []
-  const { status, message } = condition
+  const { status } = condition
   const { schedule, suspend } = login.spec.rotation ?? {}
   const level = status === 'False' && schedule && !suspend ? error : warning
-  return [{ message, remark: fromCondition(level, login, condition) }]
+  return [fromCondition(level, login, condition)]
 }
 
-function checkDegraded(login: Login): readonly Said[] {
+function checkDegraded(login: Login): readonly CheckResult[] {
   const condition = findCurrent(login, 'Degraded')
   if (condition?.status !== 'True') return []
-  return [
-    {
-      message: condition.message,
-      remark: fromCondition(hasOutage(login) ? error : warning, login, condition),
-    },
-  ]
+  return [fromCondition(hasOutage(login) ? error : warning, login, condition)]
 }
 
 const fromCondition = (level: typeof error, { metadata }: Login, condition: LoginCondition): CheckResult =>
   level(
+    condition.reason,
     `login/${metadata.name} in ${metadata.namespace}`,
     `${condition.type} is ${condition.status} (${condition.reason}): ${condition.message}`,
     'follow the message, or see docs/applications/rotation-problems.md',
@@ -141,11 +130,18 @@ function checkProgress(login: Login, installation: Installation | undefined): re
   const ready = readyCondition(login)
   const absence = installation && explainMissingController(namespace, installation)
   // A pipeline may run the Login controller: "mintonce deliver --once".
-  if (absence) return [(ready ? warning : error)(absence.object, absence.problem, absence.remedy)]
+  if (absence)
+    return [(ready ? warning : error)(absence.reason, absence.object, absence.problem, absence.remedy)]
   if (ready?.observedGeneration !== generation) {
     const remedy = `${KUBECTL} logs deployment/mintonce-logins`
     return [
-      (ready ? warning : error)(object, 'the Login controller has not seen its spec yet', remedy, ['helper']),
+      (ready ? warning : error)(
+        'NotReconciled',
+        object,
+        'the Login controller has not seen its spec yet',
+        remedy,
+        ['helper'],
+      ),
     ]
   }
   const { reason, message, lastTransitionTime } = ready
@@ -153,7 +149,7 @@ function checkProgress(login: Login, installation: Installation | undefined): re
   const isPatient =
     state === 'waiting' &&
     age(lastTransitionTime) < findPatience(login, reason) &&
-    !message.includes(LOCKED_OUT)
+    !login.status?.hasLockedOutPods
   if (state === 'ready' || isPatient) return []
   const request = JSON.stringify({ spec: { rotation: { request: `after-revoke-${generation}` } } })
   const remedy =
@@ -162,7 +158,7 @@ function checkProgress(login: Login, installation: Installation | undefined): re
       : `follow the message, or the row ${reason} in docs/reference/login.md`
   const follows = reason === 'CallFailed' ? ([...SERVING, 'api', 'namespaces', 'helper'] as const) : []
   const level = state === 'waiting' ? warning : error
-  return [level(object, `${reason} since ${lastTransitionTime}: ${message}`, remedy, follows)]
+  return [level(reason, object, `${reason} since ${lastTransitionTime}: ${message}`, remedy, follows)]
 }
 
 /** How long Ready may be false before the Login counts as stuck. The waits that its spec asks for do not count. */
@@ -186,7 +182,12 @@ function explainMissingController(
     const remedy = release
       ? upgrade(release, 'logins.enabled=true', ...list)
       : `kubectl apply -k ${knative ? 'knative' : 'deploy'}/logins # with your image`
-    return { object, problem: 'is missing, so no Login controller in this cluster serves the Logins', remedy }
+    return {
+      reason: 'ControllerMissing',
+      object,
+      problem: 'is missing, so no Login controller in this cluster serves the Logins',
+      remedy,
+    }
   }
   if ([loginController, ...copies.loginController].some((each) => servesNamespace(each, namespace)))
     return undefined
@@ -194,5 +195,10 @@ function explainMissingController(
   const remedy = release
     ? upgrade(release, `logins.namespaces={${[...served, namespace]}}`)
     : `add --namespace=${namespace} to its args, and bind its roles there ("Add a namespace" in docs/installation/restricting-namespaces.md)`
-  return { object, problem: `does not serve the Logins in namespace ${namespace}`, remedy }
+  return {
+    reason: 'NamespaceNotServed',
+    object,
+    problem: `does not serve the Logins in namespace ${namespace}`,
+    remedy,
+  }
 }

@@ -1,6 +1,8 @@
 /** Diagnoses why the pods of the mint service, a controller or a CronJob are not running. */
 
 import type { V1ContainerStatus, V1Deployment, V1Pod } from '@kubernetes/client-node'
+import { readConfig } from '../../config/config.ts'
+import { ConfigError } from '../../config/reader.ts'
 import { shellWord } from '../../core/text.ts'
 import { age, type ClusterReader, ReadError } from '../shared/cluster/reader.ts'
 import { type Check, type CheckResult, error, orOk, warning } from './finding.ts'
@@ -36,19 +38,30 @@ export async function checkMintService(
   const ready = knative?.status?.conditions?.find(({ type }) => type === 'Ready')
   if (causes.length > 0 || ready?.status === 'True') return orOk(name, causes)
   const problem = `is not ready: ${ready?.message ?? ready?.reason ?? 'Knative Serving has not reported on it'}`
-  return [(ready?.status === 'False' ? error : warning)(name, problem, `${KUBECTL} describe ${name}`, NEEDS)]
+  return [
+    (ready?.status === 'False' ? error : warning)(
+      'NotReady',
+      name,
+      problem,
+      `${KUBECTL} describe ${name}`,
+      NEEDS,
+    ),
+  ]
 }
 
 export async function checkDeployment(reader: ClusterReader, { metadata, spec, status }: V1Deployment) {
   const workload = toWorkload('deployment', metadata, spec?.template)
   const { name } = workload
-  if (spec?.replicas === 0) return [error(name, 'is scaled to 0 replicas', adviseOnScale(workload))]
+  if (spec?.replicas === 0)
+    return [error('ScaledToZero', name, 'is scaled to 0 replicas', adviseOnScale(workload))]
   const rejection = status?.conditions?.find(({ type }) => type === 'ReplicaFailure')?.message
   if (rejection)
-    return [error(name, `cannot create pods: ${rejection}`, adviseOnRejection(workload, rejection))]
+    return [
+      error('PodsRejected', name, `cannot create pods: ${rejection}`, adviseOnRejection(workload, rejection)),
+    ]
   const causes = await checkPods(reader, workload)
   if (causes.length > 0 || status?.readyReplicas) return orOk(name, causes)
-  return [error(name, 'has no ready pod', `${KUBECTL} describe ${name}`, NEEDS)]
+  return [error('NotReady', name, 'has no ready pod', `${KUBECTL} describe ${name}`, NEEDS)]
 }
 
 /** For the Login controller or the operator, its key in the chart's values. */
@@ -100,7 +113,7 @@ async function diagnose(
   if (scheduled?.status === 'False') {
     const where = workload.release ? "the chart's values" : 'your overlay'
     const remedy = `add a node, or correct nodeSelector, affinity, topologySpreadConstraints, tolerations or resources in ${where}`
-    return error(name, `no node can take a pod: ${scheduled.message}`, remedy)
+    return error('Unschedulable', name, `no node can take a pod: ${scheduled.message}`, remedy)
   }
   const container = mainStatus(pod)
   const ended = container?.state?.terminated ?? container?.lastState?.terminated
@@ -109,14 +122,24 @@ async function diagnose(
   if (container?.ready) return undefined
   const { reason = 'not ready', message = '' } = container?.state?.waiting ?? {}
   if (/Image/.test(reason))
-    return error(name, `cannot pull the image ${container?.image}`, adviseOnImage(workload, all))
+    return error(
+      'ImagePullFailed',
+      name,
+      `cannot pull the image ${container?.image}`,
+      adviseOnImage(workload, all),
+    )
   if (container && ended?.exitCode) return describeCrash(reader, workload, pod, container)
   if (message)
-    return error(name, `a pod cannot start: ${message}`, `${KUBECTL} describe pod ${pod.metadata?.name}`)
+    return error(
+      'CannotStart',
+      name,
+      `a pod cannot start: ${message}`,
+      `${KUBECTL} describe pod ${pod.metadata?.name}`,
+    )
   const command = container?.state?.running ? `logs ${name}` : `describe pod ${pod.metadata?.name}`
   return age(pod.metadata?.creationTimestamp) < START_MS
-    ? warning(name, 'a pod is still starting', 'wait a minute', NEEDS)
-    : error(name, `a pod is stuck: ${reason}`, `${KUBECTL} ${command}`, NEEDS)
+    ? warning('Starting', name, 'a pod is still starting', 'wait a minute', NEEDS)
+    : error('Stuck', name, `a pod is stuck: ${reason}`, `${KUBECTL} ${command}`, NEEDS)
 }
 
 function adviseOnImage(workload: Workload, pods: readonly V1Pod[]): string {
@@ -140,14 +163,24 @@ function describeOom(workload: Workload, hasRecovered = false): CheckResult {
   const target = workload.name.startsWith('cronjob/') ? { ...workload, release: undefined } : workload
   const remedy = change(target, [value], 'set resources', `-c mintonce --limits=memory=${more}`)
   return (hasRecovered ? warning : error)(
+    'OutOfMemory',
     workload.name,
     `a pod ran out of memory (limit: ${limit || 'none'})`,
     remedy,
   )
 }
 
-/** Matches the errors about settings that are best removed, because the default is safer than a wrong value. */
-const HAS_DEFAULT = /(MINTONCE_\w+): (?:there is no such setting|must be (?:one of|a whole number))/g
+/** Validates the workload's literal settings with the mint service's own code. */
+async function findMistakes(workload: Workload): Promise<ConfigError['mistakes']> {
+  const env = (mainContainer(workload)?.env ?? []).map(({ name, value }) => [name, value])
+  try {
+    await readConfig(Object.fromEntries(env))
+    return []
+  } catch (cause) {
+    if (cause instanceof ConfigError) return cause.mistakes
+    throw cause
+  }
+}
 
 /** Reports why a container exited. Of its log, it quotes only mintonce's own last message, which never holds a value. */
 async function describeCrash(
@@ -167,15 +200,18 @@ async function describeCrash(
     said?.slice('mintonce: '.length).replace(/\n +/g, ' ') ??
     (log instanceof ReadError ? log.message : reason)
   const problem = `a pod exits with code ${exitCode}: ${why}`
-  if (!said?.includes('bad configuration'))
+  // Without the pod's files and Secrets, a valid setting can look wrong. It counts only if the pod names it too.
+  const mistakes = (await findMistakes(workload)).filter(({ name }) => said?.includes(name))
+  if (mistakes.length === 0)
     return error(
+      'Crashing',
       workload.name,
       problem,
       `${KUBECTL} logs ${podName} -c mintonce${isPrevious ? ' --previous' : ''}`,
       NEEDS,
     )
-  const names = [...said.matchAll(HAS_DEFAULT)].flatMap(([, name = '']) =>
-    setting(workload, name) ? name : [],
+  const names = mistakes.flatMap(({ name, isRemovable }) =>
+    isRemovable && setting(workload, name) ? name : [],
   )
   const remedy =
     names.length > 0
@@ -186,5 +222,5 @@ async function describeCrash(
           names.map((name) => `${name}-`).join(' '),
         )
       : `correct that setting in ${workload.release ? "the chart's value env" : 'your overlay'} (docs/reference/configuration.md)`
-  return error(workload.name, problem, remedy)
+  return error('BadConfiguration', workload.name, problem, remedy)
 }

@@ -19,5 +19,12 @@ export async function checkProtection(
   if (!defect) return []
   const problem = `${defect.problem}, so the label ${PROTECTED_LABEL} does not protect any AccountSet`
   const command = 'kubectl apply -f deploy/operator/risky-edits.yaml'
-  return [report(defect.object, problem, installation ? restore(installation, command) : command)]
+  return [
+    report(
+      'PolicyNotEnforced',
+      defect.object,
+      problem,
+      installation ? restore(installation, command) : command,
+    ),
+  ]
 }

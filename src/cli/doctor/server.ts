@@ -31,7 +31,8 @@ export async function checkServer(
     if (cause instanceof ServerError) return cause
     throw cause
   })
-  if (service instanceof ServerError) return [error(object, service.message, REMEDY, ['pods'])]
+  if (service instanceof ServerError)
+    return [error('RequestFailed', object, service.message, REMEDY, ['pods'])]
 
   const apiVersion = `${service.group}/v1alpha1`
   const path = `/apis/${apiVersion}${namespace ? `/namespaces/${namespace}` : ''}/credentials`
@@ -40,10 +41,11 @@ export async function checkServer(
   if (!listed.ok) {
     const { failure } = listed
     if (failure.kind !== 'status' || failure.code !== 403)
-      return [error(object, failure.message, REMEDY, ['rights', 'pods'])]
+      return [error('RequestFailed', object, failure.message, REMEDY, ['rights', 'pods'])]
     const narrow = namespace ? '' : ', or name a namespace with -n'
     return [
       skipped(
+        'Forbidden',
         object,
         failure.message,
         `bind the ClusterRole mintonce:view to the user of the token${narrow}`,
@@ -61,9 +63,14 @@ export async function checkServer(
   return comparison.is === 'unknown'
     ? [
         fine(object),
-        skipped(object, problem, 'name a namespace with -n in which you may read an account Secret'),
+        skipped(
+          'NotCompared',
+          object,
+          problem,
+          'name a namespace with -n in which you may read an account Secret',
+        ),
       ]
-    : [error(object, problem, 'correct --server, or name its cluster with --context')]
+    : [error('OtherCluster', object, problem, 'correct --server, or name its cluster with --context')]
 }
 
 /**
@@ -74,6 +81,7 @@ export function skipServer(installation: Installation | undefined): readonly Che
   const url = installation?.knative?.status?.address?.url ?? 'URL'
   return [
     skipped(
+      'NoServerGiven',
       installation?.name ?? 'the mint service',
       'no request was sent to it, because it has no APIService',
       `run doctor with --server ${url} and --token-command or --token-file`,

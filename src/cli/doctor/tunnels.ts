@@ -16,6 +16,7 @@ export async function checkTunnel(
   const { service: name, port } = spec.server.tunnel
   const report = (problem: string, remedy: string) => [
     error(
+      'TunnelUnusable',
       `accountset/${metadata.name} in ${namespace}`,
       `kubectl mint cannot open a tunnel, because Service ${quote(name)} ${problem}`,
       remedy,
@@ -29,7 +30,7 @@ export async function checkTunnel(
       'deploy the relay (docs/databases/private-databases.md), or correct spec.server.tunnel.service',
     )
   const mismatch = findServiceMismatch({ ...service }, port)
-  if (mismatch) return report(mismatch.problem, mismatch.remedy)
+  if (mismatch) return report(mismatch.message, mismatch.remedy)
 
   const slices = await reader.list('discovery.k8s.io/v1/endpointslices', namespace, {
     labelSelector: slicesOf(name),

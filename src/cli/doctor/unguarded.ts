@@ -41,7 +41,7 @@ function checkPolicy({ metadata, spec }: V1ValidatingAdmissionPolicy, ours: read
     ])
     const object = `validatingadmissionpolicy/${metadata?.name}`
     const remedy = `kubectl patch ${object} --type=json -p ${shellQuote(patch)} # and in your overlay, whose "namespace:" does not change a policy`
-    return [error(object, problem, remedy)]
+    return [error('ServiceAccountUnguarded', object, problem, remedy)]
   })
 }
 

@@ -24,7 +24,10 @@ export function declareDoctor(program: Parser, onParsed: OnParsed<DoctorCommand>
     exitCodes: { 0: 'No errors found', 1: 'Errors found, or the cluster is unreachable' },
   })
     .option('-n, --namespace <NAME>', 'check accounts and Logins only in this namespace', label)
-    .option('--production', 'also report the open items of the production checklist as errors')
+    .option(
+      '--production',
+      'also fail for the open items of the production checklist, and for checks that a missing permission or status prevents',
+    )
     .addOption(outputOption())
 
   addServerOptions(parser).action((flags) =>

@@ -1,6 +1,8 @@
 /** The Login controller's view of the Credentials that a Login uses. */
+
 import type { Condition, Credential, Preconditions } from '../../client/client.ts'
 import { type ClientTls, toClientTls } from '../../core/client-tls.ts'
+import { toSentence } from '../../core/finding.ts'
 import { accountNames, fullName, isSameName, type Login, type Name } from '../../k8s/crds/login.ts'
 import { findAddressProblem } from './secret/placeholders.ts'
 import type { PasswordRef } from './secret/secret.ts'
@@ -151,7 +153,8 @@ export function findAccountProblem(login: Login, accounts: Accounts): State | un
 function findMissingAddress(login: Login, accounts: Accounts): State | undefined {
   for (const account of listedAccounts(login, accounts)) {
     const problem = findAddressProblem(login.spec.secret?.data ?? {}, fullName(account), account.address)
-    if (problem) return state('WaitingForAccount', problem, { waitingFor: `credential/${account.name}` })
+    if (problem)
+      return state('WaitingForAccount', toSentence(problem), { waitingFor: `credential/${account.name}` })
   }
   return undefined
 }

@@ -1,4 +1,13 @@
 /** Self-declared accounts, which work on any cluster: a Secret with the account label, a format and a username. */
+import {
+  collect,
+  type Finding,
+  finding,
+  type Maybe,
+  type Remark,
+  remark,
+  toSentence,
+} from '../../core/finding.ts'
 import { textAt } from '../../core/json.ts'
 import { ACCOUNT_LABEL } from '../../core/labels.ts'
 import { fail, ok, type Result } from '../../core/result.ts'
@@ -43,8 +52,9 @@ export function declaredBySecret(
     return fail({ reason: 'credential_not_found', name, why })
   }
   const { username, format } = declared.value
-  const message = rejectedByEngine(username, format, secret.metadata.labels)
-  if (message && !isRevoke) {
+  const rejection = rejectedByEngine(username, format, secret.metadata.labels)
+  if (rejection && !isRevoke) {
+    const message = toSentence(rejection)
     return fail({ reason: 'account_invalid', name, causes: [{ reason: 'FieldValueInvalid', message }] })
   }
   const obstacle = formatObstacle(secret, format)
@@ -65,7 +75,7 @@ export function accountInPlace(secret: StoredSecret, declared: Declaration, anno
       metadata: { ...metadata, annotations: { ...metadata.annotations, ...annotate(next) } },
       data: withValue(data, declared, stored),
     }),
-    warnings: identifyDeclarer(secret) === 'template' ? [] : warningsAbout(secret, declared),
+    warnings: identifyDeclarer(secret) === 'template' ? [] : warningsAbout(secret, declared).map(toSentence),
   }
 }
 
@@ -92,24 +102,37 @@ const describeMissing = (name: string): string =>
     `There is no Secret "${name}${SECRET_SUFFIX}" with the label ${ACCOUNT_LABEL}=true`,
   ].join(' ')
 
+/** Why a Secret declares no account. `failure` has each of the problems as a sentence. */
+interface Undeclared {
+  readonly ok: false
+  readonly problems: readonly Remark[]
+  readonly failure: readonly string[]
+}
+
+const undeclared = (problems: readonly Remark[]): Undeclared => ({
+  ok: false,
+  problems,
+  failure: problems.map(toSentence),
+})
+
 /** What the Secret declares, or everything that is missing or wrong. */
-export function readDeclaration(
-  secret: Secret,
-): { ok: true; value: Declaration } | { ok: false; failure: readonly string[] } {
+export function readDeclaration(secret: Secret): { ok: true; value: Declaration } | Undeclared {
   const declarer = identifyDeclarer(secret)
   if (declarer === 'definition' || declarer === 'template') {
-    return {
-      ok: false,
-      failure: [`it belongs to a ${declarer === 'template' ? 'CredentialTemplate' : 'HelmRelease'}`],
-    }
+    return undeclared([
+      remark(`it belongs to a ${declarer === 'template' ? 'CredentialTemplate' : 'HelmRelease'}`),
+    ])
   }
   const { name, annotations } = secret.metadata
   const format = formats.get(textAt(annotations, FORMAT) ?? '')
   const username = readUsername(secret) ?? textAt(annotations, USERNAME)
   const htpasswdKey = textAt(annotations, HTPASSWD_KEY)
-  const problems = onlyMessages([
+  const problems = toRemarks([
     !credentialNamedBy(name) && `its name must be a DNS subdomain that ends with ${SECRET_SUFFIX}`,
-    !hasAccountLabel(secret) && `it needs the label ${ACCOUNT_LABEL}: "true"`,
+    !hasAccountLabel(secret) && {
+      message: `it needs the label ${ACCOUNT_LABEL}: "true"`,
+      label: ACCOUNT_LABEL,
+    },
     !format && `the annotation ${FORMAT} must be one of ${[...formats.keys()].join(', ')}`,
     problemWithUsername(username, textAt(annotations, USERNAME)),
     ![BASIC_AUTH, 'Opaque'].includes(secret.type ?? 'Opaque') && `its type must be ${BASIC_AUTH} or Opaque`,
@@ -117,17 +140,17 @@ export function readDeclaration(
       ? keyProblems(secret, username)
       : htpasswdProblems(secret, htpasswdKey, format, username)),
   ])
-  if (!format || username === undefined || problems.length > 0) return { ok: false, failure: problems }
+  if (!format || username === undefined || problems.length > 0) return undeclared(problems)
   return { ok: true, value: { ...declaredLocation(secret), format, isHtpasswd: htpasswdKey !== undefined } }
 }
 
 function problemWithUsername(
   username: string | undefined,
   annotated: string | undefined,
-): string | undefined {
+): Maybe<Remark | string> {
   if (username === undefined) return `it needs the key username, or the annotation ${USERNAME}`
   if ((annotated ?? username) !== username)
-    return `the key username and the annotation ${USERNAME} differ: remove one`
+    return remark(`the key username and the annotation ${USERNAME} differ`, 'remove one')
   const problem = usernameProblem(username)
   return problem && `the username ${JSON.stringify(cutBytes(username, 80))} ${problem}`
 }
@@ -153,7 +176,7 @@ const htpasswdProblems = (
   ...[KEY, TEMPLATE].map(
     (other) =>
       textAt(metadata.annotations, other) !== undefined &&
-      `the annotations ${HTPASSWD_KEY} and ${other} do not combine: remove one`,
+      remark(`the annotations ${HTPASSWD_KEY} and ${other} do not combine`, 'remove one'),
   ),
   type === BASIC_AUTH && `an htpasswd file needs the type Opaque: ${HASH_WOULD_LOG_IN}`,
   !isPasswordKey(key) && `the annotation ${HTPASSWD_KEY} must name a key for the file, such as users or auth`,
@@ -164,10 +187,10 @@ const htpasswdProblems = (
     'a username in an htpasswd file must not contain ":", or start with "#" or a space',
 ]
 
-export const warningsAbout = (secret: Secret, declared: Declaration): readonly string[] => [
+export const warningsAbout = (secret: Secret, declared: Declaration): readonly Finding[] => [
   ...engineWarnings(secret, declared),
-  ...overwriteWarnings(secret, declared.key),
+  ...overwriteWarnings(secret, declared.key).map((warning) => finding('OtherWriter', warning)),
 ]
 
-const onlyMessages = (messages: readonly (string | false | undefined)[]): readonly string[] =>
-  messages.filter((message) => typeof message === 'string')
+const toRemarks = (found: readonly Maybe<Remark | string>[]): readonly Remark[] =>
+  collect(found.map((each) => (typeof each === 'string' ? each && remark(each) : each)))

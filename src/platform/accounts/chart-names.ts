@@ -2,7 +2,9 @@
  * Checks that the chart and the engine will find a Secret. Used by minting, admission, conversion and
  * `mintonce check`.
  */
+
 import type { Cause } from '../../core/failure.ts'
+import { toSentence } from '../../core/finding.ts'
 import { filledAt, isObject, own } from '../../core/json.ts'
 import type { CredentialRules } from '../../definitions/rules.ts'
 import { rejectedByEngine } from '../../engines/index.ts'
@@ -37,7 +39,7 @@ export function findChartNameProblems(
   const doubts = [...byName, ...repeated(rules, release, usernames)]
   const rejected = [...usernames].flatMap((username) => {
     const problem = rejectedByEngine(username, rules.format, rules.secretLabels)
-    return problem ? { usernames: [username], cause: invalid('spec.values', problem) } : []
+    return problem ? { usernames: [username], cause: invalid('spec.values', toSentence(problem)) } : []
   })
   return [...dotted(release), ...rejected, ...doubts.map((doubt) => ({ ...doubt, dependsOnChart: true }))]
 }

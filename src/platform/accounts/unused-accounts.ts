@@ -6,6 +6,7 @@
  * legacy Secret until the job has run, so the messages say "unless".
  */
 
+import type { Finding } from '../../core/finding.ts'
 import { shortList } from '../../core/lists.ts'
 import type { UseCheck } from '../../credentials/account.ts'
 import type { KubeCallOptions } from '../../k8s/kube.ts'
@@ -55,22 +56,18 @@ export async function checkAccountUse(
   return { suspicions, noEffect }
 }
 
-/** A problem of a whole release, for `check` and `doctor`. */
-export interface Unused {
-  readonly problem: string
-  readonly remedy: string
-}
-
+/** Finds the legacy Secrets that still hold a password of one of the accounts, for `check` and `doctor`. */
 export function findLegacyPasswords(
   served: ReleaseWithRules,
   accounts: readonly NamedAccount[],
   secrets: readonly Secret[],
-): readonly Unused[] {
+): readonly Finding[] {
   return secrets.flatMap((secret) => {
     const held = accounts.filter(({ username }) => holdsPasswordOf(served, secret, username))
     if (held.length === 0) return []
     return {
-      problem: `Secret ${secret.metadata.name} still holds a password for ${listUsers(held)}. ${UNLESS}, a minted password does not work and revoking has no effect`,
+      reason: 'LegacyPassword',
+      message: `Secret ${secret.metadata.name} still holds a password for ${listUsers(held)}. ${UNLESS}, a minted password does not work and revoking has no effect`,
       remedy: `switch to a chart that reads them (docs/platform/forking-the-cozystack-charts.md), and finish the conversion (docs/platform/converting-applications.md)`,
     }
   })
@@ -79,11 +76,11 @@ export function findLegacyPasswords(
 export async function findMissingWiring(
   served: ReleaseWithRules,
   accounts: readonly NamedAccount[],
-): Promise<readonly Unused[]> {
+): Promise<readonly Finding[]> {
   const unwired = await findUnwired(served, accounts)
   if (unwired.length === 0) return []
-  const problem = `spec.valuesFrom names no account Secret for ${listUsers(unwired)}, so the chart gets no verifier for them`
-  return [{ problem, remedy: HOW_TO_WIRE }]
+  const message = `spec.valuesFrom names no account Secret for ${listUsers(unwired)}, so the chart gets no verifier for them`
+  return [{ reason: 'MissingWiring', message, remedy: HOW_TO_WIRE }]
 }
 
 const MAX_LISTED = 5

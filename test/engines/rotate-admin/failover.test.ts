@@ -2,7 +2,7 @@
 import { expect, onTestFinished, test } from 'vitest'
 import { indexInput } from '../../../src/cli/check/input.ts'
 import { checkAccountSets } from '../../../src/cli/doctor/account-sets.ts'
-import { formatTable } from '../../../src/cli/doctor/finding.ts'
+import { arrange, formatTable } from '../../../src/cli/doctor/finding.ts'
 import type { AccountSet } from '../../../src/k8s/crds/account-set.ts'
 import { MAIN_SERVERS } from '../../support/databases/field.ts'
 import type { DatabaseServer, Replica } from '../../support/databases/server.ts'
@@ -27,7 +27,9 @@ const MYSQL = {
 function diagnose(set: AccountSet): string {
   const input = indexInput([], { isLive: true, hasWorkloads: false })
   const live = { accountSets: [set], accounts: [], logins: [], neighbors: [], input, entries: new Map() }
-  return formatTable(checkAccountSets(live, undefined).map((each) => ({ ...each, check: 'account-sets' })))
+  return formatTable(
+    arrange(checkAccountSets(live, undefined).map((each) => ({ ...each, check: 'account-sets' }))),
+  )
 }
 
 test.each(MAIN_SERVERS)(

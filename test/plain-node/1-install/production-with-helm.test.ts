@@ -6,7 +6,7 @@ import { readFile } from 'node:fs/promises'
 import { delimiter, dirname, join } from 'node:path'
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest'
 import { parse } from 'yaml'
-import type { Finding } from '../../../src/cli/doctor/finding.ts'
+import type { ReportedFinding } from '../../../src/cli/doctor/finding.ts'
 import { createAuthority } from '../../support/certificates.ts'
 import { scriptsIn } from '../../support/databases/printed-scripts.ts'
 import type { Anything } from '../../support/kube.ts'
@@ -106,9 +106,9 @@ async function followRemedy(remedy: string): Promise<unknown> {
   throw new Error(`unexpected remedy: ${remedy}`)
 }
 
-async function listErrors(...flags: readonly string[]): Promise<readonly Finding[]> {
+async function listErrors(...flags: readonly string[]): Promise<readonly ReportedFinding[]> {
   const { code, stdout } = await command('mintonce', ['doctor', '-o', 'json', ...flags])
-  const errors = JSON.parse(stdout).findings.filter(({ level }: Finding) => level === 'error')
+  const errors = JSON.parse(stdout).findings.filter(({ level }: ReportedFinding) => level === 'error')
   expect(code).toBe(errors.length > 0 ? 1 : 0)
   return errors
 }

@@ -1,5 +1,5 @@
 import { beforeAll, expect, onTestFinished, test } from 'vitest'
-import type { Finding } from '../../../src/cli/doctor/finding.ts'
+import type { ReportedFinding } from '../../../src/cli/doctor/finding.ts'
 import type { Anything } from '../../support/kube.ts'
 import { apply, get, kubectl, retry } from '../../support/node/cluster.ts'
 import { readText } from '../../support/pages/page.ts'
@@ -72,7 +72,7 @@ const BREAKAGES: readonly (readonly [string, string, RegExp, string?])[] = [
   ['no replicas', `${IN} scale ${DEPLOYMENT} --replicas=0`, /^pods .* is scaled to 0 replicas/],
 ]
 
-const describeErrors = (findings: readonly Finding[]) =>
+const describeErrors = (findings: readonly ReportedFinding[]) =>
   findings.flatMap(({ level, check, object, problem }) =>
     level === 'error' ? `${check} ${object} ${problem}` : [],
   )

@@ -6,12 +6,16 @@ import { rootCertificates } from 'node:tls'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { createVariableReader } from '../../../src/config/reader.ts'
 import { readFrontProxyPins } from '../../../src/config/tls.ts'
+import { toSentence } from '../../../src/core/finding.ts'
 import { fail, ok, type Result } from '../../../src/core/result.ts'
-import {
-  createRequestHeaderReader,
-  parseRequestHeader as parseWithPins,
-} from '../../../src/node/request-header.ts'
+import { createRequestHeaderReader, parseRequestHeader as parse } from '../../../src/node/request-header.ts'
 import { createAuthority } from '../../support/certificates.ts'
+
+/** Parses the data, and gives each problem as the sentence that the mint service prints. */
+function parseWithPins(...args: Parameters<typeof parse>) {
+  const parsed = parse(...args)
+  return parsed.ok ? parsed : { ...parsed, problems: parsed.problems.map(toSentence) }
+}
 
 const NO_PINS = { fingerprints: [], names: [] }
 const parseRequestHeader = (data: unknown) => parseWithPins(data, NO_PINS)

@@ -2,10 +2,10 @@
  * Finds the parts of a manifest that Flux, Helm, SOPS or kustomize will still change. `check` reads manifests before
  * these tools have run, and judges only the other parts. `doctor` reads objects from a cluster, and judges every part.
  */
+import { type Finding, finding, type Maybe } from '../../../core/finding.ts'
 import { isObject, type Json } from '../../../core/json.ts'
 import { ADDRESS } from '../../../credentials/secret/address.ts'
 import { TEMPLATE } from '../../../credentials/secret/ownership.ts'
-import type { Sentence } from '../../../engines/engine.ts'
 import { hasPlaceholder, Unknown } from '../../shared/manifests/placeholder.ts'
 import { quote } from '../../shared/manifests/sentences.ts'
 
@@ -90,12 +90,20 @@ export function pathTo(path: string, key: string): string {
   return path ? `${path}.${key}` : key
 }
 
-export function warnOfDraft({ placeholders, isPatch }: Draft): readonly Sentence[] {
+export function warnOfDraft({ placeholders, isPatch }: Draft): readonly Maybe<Finding>[] {
   const verbs = placeholders.length === 1 ? 'has a placeholder, and was' : 'have placeholders, and were'
   return [
     placeholders.length > 0 &&
-      `${placeholders.join(', ')} still ${verbs} not checked: check the rendered or decrypted manifest too`,
+      finding(
+        'Placeholder',
+        `${placeholders.join(', ')} still ${verbs} not checked`,
+        'check the rendered or decrypted manifest too',
+      ),
     isPatch &&
-      'it is a patch for kustomize, so only its own fields were checked: check the output of "kustomize build" too',
+      finding(
+        'Patch',
+        'it is a patch for kustomize, so only its own fields were checked',
+        'check the output of "kustomize build" too',
+      ),
   ]
 }

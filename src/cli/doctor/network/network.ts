@@ -62,7 +62,7 @@ export async function checkNetwork(
 function checkShippedPolicies(apiServer: string, port: number): CheckResult {
   if (SHIPPED_PORTS.includes(port)) return fine(apiServer)
   const remedy = `add port ${port} to the egress of the NetworkPolicies in an overlay (Helm: --set networkPolicy=false)`
-  return warning(apiServer, 'the shipped NetworkPolicies do not allow this port', remedy)
+  return warning('ConnectionBlocked', apiServer, 'the shipped NetworkPolicies do not allow this port', remedy)
 }
 
 const ofDeployment = ({ metadata, spec }: V1Deployment) => toWorkload('deployment', metadata, spec?.template)
@@ -120,6 +120,7 @@ function report(installation: Installation, policy: V1NetworkPolicy, needs: read
       ? `${upgrade(installation.release, 'networkPolicy=false')} # and bring your own`
       : `${KUBECTL} patch networkpolicy ${shellWord(name)} --type=json -p ${patch} # and in its manifest`
   return warning(
+    'ConnectionBlocked',
     `networkpolicy/${name}`,
     `where policies are enforced, it keeps ${effects.join('; and ')}`,
     remedy,

@@ -23,8 +23,14 @@ function checkOperatorTls({ spec: { server } }: AccountSet, object: string): Che
   const problem = `the operator does not verify the server, because spec.server.tls.mode is ${mode}`
   // Where the clients have a proxy as their sidecar, the operator uses a shared one.
   if (LOOPBACK.test(host) || (mode === 'disable' && LOOPBACK.test(clientHost)))
-    return warning(object, problem, 'make sure that its host is a proxy that verifies the server')
+    return warning(
+      'ServerNotVerified',
+      object,
+      problem,
+      'make sure that its host is a proxy that verifies the server',
+    )
   return error(
+    'ServerNotVerified',
     object,
     problem,
     'set spec.server.tls.mode to verify-full. Unless the CA is public, also put it into the key ca.crt of a Secret, and name that in spec.server.tls.caSecret',
@@ -37,8 +43,14 @@ function checkClientTls({ spec: { server } }: AccountSet, object: string): Check
   const why = clientTLS ? `.mode is ${clientTLS.mode}` : ' is not set'
   const problem = `its clients are not told to verify the server, because spec.server.clientTLS${why}`
   if (LOOPBACK.test(clientHost))
-    return warning(object, problem, 'make sure that the proxy on their loopback address verifies the server')
+    return warning(
+      'ClientsDoNotVerify',
+      object,
+      problem,
+      'make sure that the proxy on their loopback address verifies the server',
+    )
   return error(
+    'ClientsDoNotVerify',
     object,
     problem,
     'first set spec.secret.caFile in its Logins, and mount the key ca.crt there. Then set spec.server.clientTLS.mode to verify-full, and restart the pods. See "Enabling TLS for a running application" in docs/databases/tls-for-clients.md',
@@ -48,12 +60,14 @@ function checkClientTls({ spec: { server } }: AccountSet, object: string): Check
 function checkAdminUser({ status }: AccountSet, object: string): CheckResult | undefined {
   if (status?.adminIsSuperuser === undefined)
     return skipped(
+      'StatusMissing',
       object,
       'its status does not say whether the admin user is a superuser',
       'let the operator log in to the server. The operator and its CustomResourceDefinition must have the version of this command',
     )
   if (!status.adminIsSuperuser) return undefined
   return error(
+    'AdminIsSuperuser',
     object,
     'its admin user is a superuser, so whoever reads the admin Secret or edits the AccountSet controls the whole server',
     'create a least-privilege admin user ("Switching from a superuser" in docs/databases/admin-user.md)',
@@ -67,7 +81,12 @@ function checkLabel(set: AccountSet, object: string): CheckResult | undefined {
     checkClientTls(set, object)?.level === 'error'
       ? `add the label ${PROTECTED_LABEL}=true, but only after spec.server.clientTLS, because the label denies that edit`
       : `kubectl -n ${namespace} label accountset ${name} ${PROTECTED_LABEL}=true --overwrite # and in its manifest`
-  return error(object, 'is not protected against edits that can break its applications', remedy)
+  return error(
+    'NotProtected',
+    object,
+    'is not protected against edits that can break its applications',
+    remedy,
+  )
 }
 
 /**
@@ -78,6 +97,7 @@ function checkTtls({ spec: { accounts = [] } }: AccountSet, object: string): Che
   const names = accounts.filter(({ deliverTo, maxTTL }) => !deliverTo && !maxTTL).map(({ name }) => name)
   if (names.length === 0) return undefined
   return warning(
+    'NoMaxTtl',
     object,
     `the passwords of these accounts need not expire: ${shortList(names)}`,
     'set maxTTL for each of them that people use, or replace it with a team',

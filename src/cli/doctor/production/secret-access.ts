@@ -37,12 +37,19 @@ export async function checkSecretAccess(
   const components = await findComponents(reader, restriction.installation)
   if (components.length === 0) {
     const problem = 'has none of the shipped ServiceAccounts, so access to Secrets was not checked'
-    return [skipped(`namespace/${NAMESPACE}`, problem, 'install mintonce, or check its bindings manually')]
+    return [
+      skipped(
+        'NotInstalled',
+        `namespace/${NAMESPACE}`,
+        problem,
+        'install mintonce, or check its bindings manually',
+      ),
+    ]
   }
   const results: CheckResult[] = []
   for (const component of components) results.push(await checkComponent(reader, component, restriction))
   // One command usually restricts all components.
-  const alike = Map.groupBy(results, ({ level, problem, remedy }) => `${level} ${problem} ${remedy}`)
+  const alike = Map.groupBy(results, ({ level, reason, remedy }) => `${level} ${reason} ${remedy}`)
   return [...alike.values()].flatMap((same) => {
     const names = same.map(({ object }) => object).join(', ')
     const [first] = same
@@ -82,6 +89,7 @@ async function checkComponent(
   if (!(await mayRead(''))) {
     if (!(await mayRead('kube-system'))) return fine(object)
     return error(
+      'ReadsSystemSecrets',
       object,
       'can read the Secrets in kube-system, which may give control of the cluster',
       'kubectl -n kube-system get rolebindings -o wide # and remove it from the one that allows this',
@@ -89,11 +97,16 @@ async function checkComponent(
   }
 
   const problem = 'can read every Secret in the cluster'
-  const report = (remedy: string) => error(object, problem, remedy, ['authorization'])
+  const report = (remedy: string) => error('ReadsAllSecrets', object, problem, remedy, ['authorization'])
   if (restriction.leftovers.some((each) => each.role === role))
     return report(explainRemoval(restriction.leftovers))
   if (await isPlatform(reader))
-    return warning(object, problem, 'accept this only if the platform must serve every namespace')
+    return warning(
+      'ReadsAllSecrets',
+      object,
+      problem,
+      'accept this only if the platform must serve every namespace',
+    )
   if (await reader.get(CLUSTER_BINDINGS, role)) return report(explainRestriction(restriction))
   return report(
     `remove it from the ClusterRoleBinding that allows this, which is not one of mintonce's. To find that, run: kubectl get clusterrolebindings -o wide | grep -E '${NAMESPACE}/${serviceAccount}|system:serviceaccounts|system:authenticated'`,

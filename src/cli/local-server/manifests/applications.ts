@@ -1,4 +1,5 @@
 /** Checks that the definitions, releases and Secrets of `-f` fit together, so that each yields the intended accounts. */
+import { type Finding, finding } from '../../../core/finding.ts'
 import { type Json, listAt, own } from '../../../core/json.ts'
 import { shortList } from '../../../core/lists.ts'
 import { fail } from '../../../core/result.ts'
@@ -44,24 +45,35 @@ export function createApplicationChecks(all: readonly Manifest[], { rulesFor }: 
     },
 
     /** Returns a warning if a valid definition yields no accounts, because it declares none or has no release. */
-    warnIfUnused({ object }: Manifest): readonly string[] {
+    warnIfUnused({ object }: Manifest): readonly Finding[] {
       const kind = applicationKindOf(object) ?? ''
       // On a platform with templates, definitions are not meant to declare accounts.
-      if (!rulesOf(kind)) return hasTemplates ? [] : ['has no accounts: add spec.credentials']
+      if (!rulesOf(kind))
+        return hasTemplates ? [] : [finding('NoAccounts', 'has no accounts', 'add spec.credentials')]
       return usedKinds.has(kind)
         ? []
-        : [`has no accounts: add a HelmRelease with the labels ${describeLabels(kind)}`]
+        : [
+            finding(
+              'NoAccounts',
+              'has no accounts',
+              `add a HelmRelease with the labels ${describeLabels(kind)}`,
+            ),
+          ]
     },
 
     /**
      * Returns a problem if the name of a Secret belongs to a release whose definition declares accounts. A definition
      * takes precedence over a Secret, whose account would be listed but could not be minted.
      */
-    findShadowing({ namespace, name }: Manifest): string | undefined {
+    findShadowing({ namespace, name }: Manifest): Finding | undefined {
       const release = credentialOfSecret(name)?.release ?? ''
       if (!rulesOf(kindsByRelease.get(keyOf({ type: HELM_RELEASES, namespace, name: release }))))
         return undefined
-      return `metadata.name: names that start with "${release}." belong to the HelmRelease ${quote(release)}: rename the Secret, or declare the user in the values of that release instead`
+      return finding(
+        'ShadowedSecret',
+        `metadata.name: names that start with "${release}." belong to the HelmRelease ${quote(release)}`,
+        'rename the Secret, or declare the user in the values of that release instead',
+      )
     },
 
     /**
@@ -78,8 +90,11 @@ export function createApplicationChecks(all: readonly Manifest[], { rulesFor }: 
           problems,
           warnings: [...warnings, ...(await warnOfMissingUsers(release.object, rules, advice))],
         }
-      const isAboutAccounts = problems.some((problem) => /^spec\.(values|credentials)/.test(problem))
-      return { problems: isAboutAccounts ? [...problems, advice] : problems, warnings }
+      const isAboutAccounts = problems.some(({ subject = '' }) => /^spec\.(values|credentials)/.test(subject))
+      return {
+        problems: isAboutAccounts ? [...problems, finding('InvalidAccounts', advice)] : problems,
+        warnings,
+      }
     },
   }
 }
@@ -88,13 +103,13 @@ async function warnOfMissingUsers(
   release: Json,
   rules: CredentialRules,
   advice: string,
-): Promise<readonly string[]> {
+): Promise<readonly Finding[]> {
   // `checkRelease` has already given a more precise warning.
   if (warnOfNullUsers(release, rules).length > 0) return []
   // The checks do not call webhooks.
   if (rules.sources.some(({ kind }) => kind === 'Webhook')) return []
   const { accounts } = await resolveDeclared(rules, toRelease(release))
-  return countTenants(accounts) > 0 ? [] : [`has no accounts: ${advice}`]
+  return countTenants(accounts) > 0 ? [] : [finding('NoAccounts', 'has no accounts', advice)]
 }
 
 function adviseOnSources(object: Json): string {

@@ -1,4 +1,5 @@
 /** Reads and checks the manifests of `-f`, before anything is started. */
+import { toSentence } from '../../../core/finding.ts'
 import { textAt } from '../../../core/json.ts'
 import { shortList } from '../../../core/lists.ts'
 import { visible } from '../../../core/text.ts'
@@ -40,8 +41,8 @@ export async function readManifests(
   const results = ignored.map((found) => ({ found, ...checkIgnored(found) }))
   for (const found of manifests) results.push({ found, ...(await check(found)) })
   for (const { found, warnings, problems } of results) {
-    for (const warning of warnings) printError(`warning: ${locate(found)}: ${warning}`)
-    for (const problem of problems) printError(`${locate(found)}: ${problem}`)
+    for (const warning of warnings) printError(`warning: ${locate(found)}: ${toSentence(warning)}`)
+    for (const problem of problems) printError(`${locate(found)}: ${toSentence(problem)}`)
   }
   if (results.some(({ problems }) => problems.length > 0)) throw new Error(NOT_STARTED)
 

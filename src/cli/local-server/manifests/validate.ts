@@ -1,4 +1,5 @@
 /** Runs the checks of `mintonce check` on the manifests of `-f`, and adds those that an API server would make. */
+import { finding, toSentence } from '../../../core/finding.ts'
 import { textAt } from '../../../core/json.ts'
 import { read } from '../../../core/shape.ts'
 import { DEFINITIONS, HELM_RELEASES, SECRETS, TEMPLATES } from '../../../sandbox/objects.ts'
@@ -7,7 +8,7 @@ import { asFinished } from '../../check/draft/draft.ts'
 import { toEntry } from '../../check/entry.ts'
 import { indexInput } from '../../check/input.ts'
 import { findTypeProblem } from '../../check/misspelled-type.ts'
-import { failed, type Outcome } from '../../check/outcome.ts'
+import { failed, invalid, invalidField, type Outcome } from '../../check/outcome.ts'
 import {
   checkRelease,
   findReleaseNameProblem,
@@ -57,19 +58,20 @@ export function createManifestChecks(manifests: readonly Manifest[], webhooks: W
    */
   function whySkipped(manifest: Manifest): string | undefined {
     const { type, object } = manifest
-    if (type === TEMPLATES) return whyUnsupported(object)
-    return type === HELM_RELEASES && !usesOnlyTemplates(manifest)
-      ? whyUnserved(object, definitions)
-      : undefined
+    const isOfDefinition = type === HELM_RELEASES && !usesOnlyTemplates(manifest)
+    const why =
+      type === TEMPLATES ? whyUnsupported(object) : isOfDefinition && whyUnserved(object, definitions)
+    return why ? toSentence(why) : undefined
   }
 
   async function check(manifest: Manifest): Promise<Outcome> {
     const { type, object } = manifest
     const first = firstOf(manifest)
     const basic = failed([
-      object.apiVersion !== type.apiVersion && `apiVersion: must be ${type.apiVersion}`,
-      ...findMetadataProblems(read(Object, object.metadata)),
-      first !== manifest && `is already declared in ${first.file}: rename or remove one of them`,
+      object.apiVersion !== type.apiVersion && invalidField('apiVersion', `must be ${type.apiVersion}`),
+      ...invalid(findMetadataProblems(read(Object, object.metadata))),
+      first !== manifest &&
+        finding('DuplicateObject', `is already declared in ${first.file}`, 'rename or remove one of them'),
     ])
     if (basic.problems.length > 0) return basic
     if (type === TEMPLATES) return checkTemplate(object)
@@ -96,7 +98,7 @@ export function checkIgnored({ object }: Found): Outcome {
   const lacksKind = !textAt(object, 'kind') && object.metadata !== undefined
   return failed([
     lacksKind
-      ? 'kind: required, such as ApplicationDefinition, HelmRelease or Secret'
+      ? invalidField('kind', 'required, such as ApplicationDefinition, HelmRelease or Secret')
       : findTypeProblem(object),
   ])
 }

@@ -69,28 +69,29 @@ export const isForbidden = (error: unknown): error is ReadError & { readonly per
 
 export const age = (time: Date | string | undefined): number => Date.now() - new Date(time ?? 0).getTime()
 
-/**
- * Awaits a request. Returns undefined for a 404, and throws a `ReadError` if it fails otherwise. `permission` describes
- * the call.
- */
-async function orReadError<T>(permission: string, work: Promise<T>): Promise<T | undefined> {
-  try {
-    return await work
-  } catch (error) {
-    if (!(error instanceof RequestError)) throw error
-    const { status, reason } = error
-    if (status === 404) return undefined
-    throw new ReadError(`cannot ${permission}: ${status ? `${status}, ` : ''}${reason}`, status, permission)
-  }
-}
-
 export type ClusterReader = ReturnType<typeof createClusterReader>
 
 /**
  * Creates the read-only client. A `resource` is GROUP/VERSION/PLURAL. What does not exist is undefined, or an empty
- * list. Other failures throw.
+ * list. Other failures throw. `onForbidden` learns of every denial, even if the caller ignores it.
  */
-export function createClusterReader(fetch: Fetch) {
+export function createClusterReader(fetch: Fetch, onForbidden?: (permission: string) => void) {
+  /**
+   * Awaits a request. Returns undefined for a 404, and throws a `ReadError` if it fails otherwise. `permission` describes
+   * the call.
+   */
+  async function orReadError<T>(permission: string, work: Promise<T>): Promise<T | undefined> {
+    try {
+      return await work
+    } catch (error) {
+      if (!(error instanceof RequestError)) throw error
+      const { status, reason } = error
+      if (status === 404) return undefined
+      if (status === 403) onForbidden?.(permission)
+      throw new ReadError(`cannot ${permission}: ${status ? `${status}, ` : ''}${reason}`, status, permission)
+    }
+  }
+
   const json = <T>(request: ApiRequest) => orReadError(request.what, requestObject<T>(fetch, request))
   const getPath = <T>(path: string) => json<T>({ what: `get ${path.split('?')[0]}`, path })
 

@@ -40,6 +40,7 @@ function findBlockingCode(accounts: readonly LoginAccount[]): readonly Obstacle[
     accounts.filter((account) => account.username === username).length < accounts.length
       ? 'a rotation away from that user cannot finish'
       : 'revoking a password, as after a leak, locks the application out'
-  const message = `${blockingCode} could set the password of its definer ${JSON.stringify(username)}, so ${harm}: give that code another definer, as the status of AccountSet ${namespace}/${accountSet} describes`
-  return [{ reason: 'BlockingCode', blocks: false, message }]
+  const message = `${blockingCode} could set the password of its definer ${JSON.stringify(username)}, so ${harm}`
+  const remedy = `give that code another definer, as the status of AccountSet ${namespace}/${accountSet} describes`
+  return [{ reason: 'BlockingCode', blocks: false, message, remedy }]
 }

@@ -1,5 +1,6 @@
 /** Runs the obstacle checks on a Login in the cluster, and derives its `Rotatable` condition from the results. */
 
+import { toSentence } from '../../../core/finding.ts'
 import { accountNames, findCondition, fullName, secretName } from '../../../k8s/crds/login.ts'
 import type { Consumer } from '../consumers/consumers.ts'
 import type { ObservedState } from '../plan/step.ts'
@@ -33,8 +34,13 @@ export function findLoginObstacles(
   })
 }
 
-export const describeBlock = ({ message }: Obstacle): string =>
-  `${message}. To rotate anyway, set spec.rotation.skipChecks: true`
+/** Adds the way to override a blocking obstacle to its remedy. */
+export const asBlock = (obstacle: Obstacle): Obstacle => ({
+  ...obstacle,
+  remedy: `${obstacle.remedy}. To rotate anyway, set spec.rotation.skipChecks: true`,
+})
+
+export const describeBlock = (obstacle: Obstacle): string => toSentence(asBlock(obstacle))
 
 /** The warnings that `Rotatable` shows first. While it shows one of these, any other warning may be hidden behind it. */
 const PRIORITY_WARNINGS: readonly Obstacle['reason'][] = [...OPERATOR_REASONS, 'MirroredSecret']
@@ -58,13 +64,14 @@ export function judgeNextRotation(
       reason: 'NoObstacle',
       message: 'the Login controller found nothing that would block a rotation',
     }
+  const message = toSentence(worst)
   // Append nothing to a message that ends with SQL (a semicolon), so that the statement stays easy to copy.
-  const separator = worst.message.endsWith('.') ? ' ' : '. '
+  const separator = message.endsWith('.') ? ' ' : '. '
   const more =
-    others.length > 0 && !worst.message.endsWith(';')
+    others.length > 0 && !message.endsWith(';')
       ? `${separator}"mintonce doctor" lists ${others.length} more`
       : ''
-  const { reason, blocks, message } = worst
+  const { reason, blocks } = worst
   // During a rotation there is no track record, so an obstacle that it had reduced to a warning would block again.
   const earlier = findCondition(observed.login, type)
   const wasWarning =

@@ -1,4 +1,5 @@
 /** The placeholders in a Login's `spec.secret.data`. */
+import { type Remark, remark } from '../../../core/finding.ts'
 import { parseServerAddress } from '../../../core/server-address.ts'
 import { percentEncode } from '../../../core/template.ts'
 import type { UserCredentials } from './user-credentials.ts'
@@ -57,7 +58,7 @@ export function findAddressProblem(
   data: Readonly<Record<string, string>>,
   credential: string,
   address: string | undefined,
-): string | undefined {
+): Remark | undefined {
   const values = valuesOf({ username: '', password: '' }, address)
   for (const [key, template] of Object.entries(data)) {
     const missing = namesIn(template).find((name) => values[name] === undefined)
@@ -65,7 +66,10 @@ export function findAddressProblem(
     const lack = values.host
       ? `an address without a ${missing === 'port' ? 'port' : 'database'}`
       : 'no address'
-    return `spec.secret.data[${JSON.stringify(key)}] uses {${missing}}, but Credential ${credential} has ${lack}: set the annotation credentials.cozystack.io/address of its Secret, or spec.server of its AccountSet. Or write the value in place of {${missing}}`
+    return remark(
+      `spec.secret.data[${JSON.stringify(key)}] uses {${missing}}, but Credential ${credential} has ${lack}`,
+      `set the annotation credentials.cozystack.io/address of its Secret, or spec.server of its AccountSet. Or write the value in place of {${missing}}`,
+    )
   }
   return undefined
 }

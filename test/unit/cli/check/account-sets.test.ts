@@ -333,19 +333,6 @@ describe('doctor', () => {
         }),
     ],
     [
-      'the operator does not support poolerAuth',
-      (cluster) =>
-        set(accountSet(cluster).spec.server, { poolerAuth: { user: 'pgbouncer' }, clientHost: 'pgbouncer' }),
-      /^error account-sets .* its operator does not support poolerAuth.* => upgrade/,
-    ],
-    [
-      'the operator supports poolerAuth',
-      (cluster) => {
-        set(accountSet(cluster).spec.server, { poolerAuth: { user: 'pgbouncer' }, clientHost: 'pgbouncer' })
-        set(accountSet(cluster).status, { poolerAuth: { settings: '[pgbouncer]' } })
-      },
-    ],
-    [
       'the operator is missing',
       (cluster) => cluster.remove('Deployment', 'mintonce-operator'),
       /^error account-sets deployment\/mintonce-operator: is missing.* => kubectl apply -k deploy\/operator/,
@@ -482,7 +469,14 @@ describe('doctor', () => {
     const findings = await cluster.examine()
     const objects = ['AccountSets: 1', `accountset/orders in db, other users that can log in: ${text}`]
     expect(findings.filter(({ check }) => check === 'account-sets')).toEqual(
-      objects.map((object) => ({ check: 'account-sets', level: 'ok', object, problem: '', remedy: '' })),
+      objects.map((object) => ({
+        check: 'account-sets',
+        level: 'ok',
+        object,
+        reason: '',
+        problem: '',
+        remedy: '',
+      })),
     )
   })
 

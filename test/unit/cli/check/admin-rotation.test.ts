@@ -5,6 +5,7 @@ import { checkAccountSet } from '../../../../src/cli/check/account-set.ts'
 import { readAccountSet } from '../../../../src/cli/check/account-set-manifest.ts'
 import { toEntry } from '../../../../src/cli/check/entry.ts'
 import { indexInput } from '../../../../src/cli/check/input.ts'
+import { toSentence } from '../../../../src/core/finding.ts'
 import type { Json } from '../../../../src/core/json.ts'
 import { ROTATION_STARTED_AT } from '../../../../src/databases/admin-secret/rotation.ts'
 
@@ -30,7 +31,7 @@ function warningsFor(objects: readonly Json[], server = {}): string {
     { isLive: false, hasWorkloads: true },
   )
   const { problems, warnings } = checkAccountSet(readAccountSet(set), input)
-  return [...problems, ...warnings].join('\n')
+  return [...problems, ...warnings].map(toSentence).join('\n')
 }
 
 test.each([

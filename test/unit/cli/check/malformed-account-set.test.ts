@@ -1,6 +1,7 @@
 import { expect, test } from 'vitest'
 import { KINDS, type Schema } from '../../../../dev/reference/schemas.ts'
 import { readAccountSet } from '../../../../src/cli/check/account-set-manifest.ts'
+import { toSentence } from '../../../../src/core/finding.ts'
 import { ACCOUNT_SET_API_VERSION } from '../../../../src/k8s/crds/account-set.ts'
 import { sampled } from '../../../sizes.ts'
 import { malformed } from '../../malformed.ts'
@@ -22,5 +23,5 @@ test('reads an AccountSet with a malformed value in any field, and reports no ra
   expect(spec).toHaveProperty('server.tunnel.port')
   const set = { apiVersion: ACCOUNT_SET_API_VERSION, kind: 'AccountSet', metadata: { name: 'orders' }, spec }
   for (const object of sampled(malformed(set)))
-    expect(readAccountSet(object).problems.join('\n')).not.toMatch(/undefined|\[object/)
+    expect(readAccountSet(object).problems.map(toSentence).join('\n')).not.toMatch(/undefined|\[object/)
 })

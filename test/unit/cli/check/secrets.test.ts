@@ -37,7 +37,7 @@ test.each([
   [0, /ok:/, `${GOOD}data: {}`],
   [0, /ok:/, GOOD.replace('stringData: {username: web}', 'stringData:\ndata: {username: d2Vi}')],
   [1, /remove the key password and the "data:" line/, `${GOOD}data: {password: }`],
-  [1, /remove the key password: /, `${GOOD}data: {password: d2Vi, host: d2Vi}`],
+  [1, /discard the minted password: remove the key password$/m, `${GOOD}data: {password: d2Vi, host: d2Vi}`],
   [0, /warning: stringData.username still has a placeholder/, GOOD.replace('web}', `${SOPS}}`)],
   [1, /remove the key password/, `${GOOD}data: {password: ${SOPS}}`],
   [2, /0: is encrypted by SOPS/, `kind: ${SOPS}`],

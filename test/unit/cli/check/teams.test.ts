@@ -140,11 +140,6 @@ describe('doctor', () => {
       /^error policies .*\/mintonce-people: is missing, .* => kubectl apply -f deploy\/operator\/people.yaml$/,
     ],
     [
-      'the operator is older than teams',
-      (cluster) => delete statusOf(cluster).teams,
-      /^error account-sets accountset\/reports in db: its operator does not know teams.* => upgrade/,
-    ],
-    [
       'a team has a warning',
       (cluster) => set(statusOf(cluster).teams[0], { warnings: ['a trust rule'] }),
       /^warning account-sets accountset\/reports in db: reports.analysts: a trust rule/,

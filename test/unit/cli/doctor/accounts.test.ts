@@ -1,5 +1,4 @@
 import { describe, expect, test } from 'vitest'
-import { LOCKED_OUT } from '../../../../src/core/recognized-phrases.ts'
 import { writeRecord } from '../../../../src/credentials/secret/record.ts'
 import { valueId } from '../../../../src/credentials/secret/value-location.ts'
 import { FIXED_USERNAME, ON_DELETE, ownedBy, POOLER, READS_A_COPY } from '../check/applications.ts'
@@ -273,8 +272,16 @@ describe('PostgreSQL roles', () =>
     ],
   ]))
 
-const BLOCK =
-  "deployment/web takes the password from the Secret but not the username, so after a rotation it tries one account with the other's password: use one account"
+/** A status message that shares no words with the finding of the checks, as another version might write it. */
+const BLOCK = 'in other words'
+const reportFixedUsername = (cluster: Cluster, status: string) =>
+  login(cluster).status.conditions.push({
+    type: 'Rotatable',
+    status,
+    reason: 'FixedUsername',
+    message: BLOCK,
+    observedGeneration: 1,
+  })
 
 describe('rotation obstacles', () =>
   check('knative', [
@@ -285,17 +292,24 @@ describe('rotation obstacles', () =>
     ],
     [
       'the Login controller reports it too',
+      (c) => [run(c, FIXED_USERNAME), reportFixedUsername(c, 'False')],
+      /^error logins .*: deployment\/web takes .* => make it take the username .* To rotate anyway/,
+    ],
+    [
+      'the Login controller reports another obstacle',
       (c) => [run(c, FIXED_USERNAME), addCondition(c, 'Rotatable', 'False', BLOCK)],
-      /^error logins .* Rotatable is False \(Why\): deployment\/web takes/,
+      /^error logins .* Rotatable is False \(Why\): in other words/,
+      /^error logins .*: deployment\/web takes/,
     ],
     [
       'and Ready as well, beside a second obstacle',
       (c) => [
         run(c, FIXED_USERNAME, { ...FIXED_USERNAME, metadata: { name: 'worker', namespace: 'shop' } }),
-        addCondition(c, 'Rotatable', 'False', `${BLOCK}. And more`),
+        reportFixedUsername(c, 'False'),
+        set(login(c).status, { waitingFor: 'deployment/web' }),
         setReady(c, 'RotationBlocked', { message: BLOCK }),
       ],
-      /^error logins .* RotationBlocked since .*: deployment\/web takes/,
+      /^error logins .* RotationBlocked since .*: in other words/,
       /^error logins .*: deployment\/worker takes/,
     ],
     [
@@ -392,9 +406,11 @@ describe('rotation obstacles', () =>
     ],
     [
       'pods that are locked out while they are being replaced',
-      (c) =>
-        setReady(c, 'WaitingForPods', { lastTransitionTime: ago(5000), message: `web-1. ${LOCKED_OUT}` }),
-      /^warning logins .* they cannot log in until they are replaced/,
+      (c) => [
+        setReady(c, 'WaitingForPods', { lastTransitionTime: ago(5000) }),
+        set(login(c).status, { hasLockedOutPods: true }),
+      ],
+      /^warning logins .* WaitingForPods since/,
     ],
     ['a long overlap', (c) => setReady(c, 'Overlapping')],
     [
@@ -442,7 +458,7 @@ describe('an account whose Login is gone', () => {
     account(cluster).metadata.labels[`delivery.${PREFIX}account-set`] = 'orders'
     expect(await complaints(cluster)).toContainEqual(
       expect.stringContaining(
-        '=> kubectl revoke -n db orders.web-a --wait # then remove its entry from spec.accounts of AccountSet orders;',
+        '=> kubectl revoke -n db orders.web-a # then remove its entry from spec.accounts of AccountSet orders;',
       ),
     )
   })

@@ -21,6 +21,6 @@ test.each([
     metadata: { name: 'orders', namespace: 'db' },
     spec: { server: { adminAuth, adminSecret: 'admin' } },
   }
-  const problems = (await checkAdminToken(reader, set)).map(({ problem }) => problem)
+  const problems = (await checkAdminToken(reader, set)).map(({ message }) => message)
   expect(problems).toEqual(Array(count).fill(expect.stringContaining('has probably expired')))
 })

@@ -17,14 +17,6 @@ function addRollout(cluster: Cluster, replicas: number): void {
 const removePolicy = (cluster: Cluster) =>
   cluster.remove('ValidatingAdmissionPolicy', 'mintonce-logins-rollouts')
 
-function installEarlierManifests(cluster: Cluster): void {
-  removePolicy(cluster)
-  const role = cluster.find('ClusterRole', 'mintonce:logins:applications')
-  set(role, {
-    rules: role.rules.filter(({ apiGroups }: { apiGroups: string[] }) => apiGroups[0] !== 'argoproj.io'),
-  })
-}
-
 describe('Argo Rollouts', () =>
   check('apiserver', [
     ['accepts two replicas', (cluster) => addRollout(cluster, 2)],
@@ -34,5 +26,4 @@ describe('Argo Rollouts', () =>
       /^warning logins .* rollout\/web has one replica/,
     ],
     ['reports a missing policy', removePolicy, /^error policies .*mintonce-logins-rollouts: is missing/],
-    ['does not require the policy if the role has no permission for Rollouts', installEarlierManifests],
   ]))

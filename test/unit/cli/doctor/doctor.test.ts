@@ -201,6 +201,18 @@ describe('behind an APIService', () =>
       ],
     ),
     [
+      'a wrong setting, in whatever words the pod reports it',
+      (c) => [setEnv(c, 'MINTONCE_LOG_LEVEL', 'loud'), crash(c, 'mintonce: cannot use MINTONCE_LOG_LEVEL')],
+      /=> kubectl -n mintonce set env deployment\/mintonce-apiserver MINTONCE_LOG_LEVEL- #/,
+      follows('api', 'pods'),
+    ],
+    [
+      'a wrong setting that must not be removed',
+      (c) => [setEnv(c, 'MINTONCE_API_GROUP', 'Wrong'), crash(c, 'mintonce: cannot use MINTONCE_API_GROUP')],
+      /=> correct that setting in your overlay/,
+      follows('api', 'pods'),
+    ],
+    [
       'a crash that the front proxy causes',
       (c) => [
         delete frontProxy(c)['requestheader-allowed-names'],

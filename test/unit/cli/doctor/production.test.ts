@@ -1,6 +1,6 @@
 /** `doctor --production`, and the warning about leftover bindings. Each case undoes one protection of a hardened cluster. */
 import { describe, expect, test } from 'vitest'
-import type { Finding } from '../../../../src/cli/doctor/finding.ts'
+import type { ReportedFinding } from '../../../../src/cli/doctor/finding.ts'
 import { PROTECTED_LABEL } from '../../../../src/core/labels.ts'
 import { ACCOUNT_SET_API_VERSION } from '../../../../src/k8s/crds/account-set.ts'
 import type { Anything } from '../../../support/kube.ts'
@@ -65,8 +65,9 @@ function unrestrict(cluster: Cluster): void {
   for (const name of ['mintonce-operator', 'mintonce-logins']) containerOf(cluster, name).args.pop()
 }
 
-const toLine = ({ level, object, problem, remedy }: Finding) => `${level} ${object}: ${problem} => ${remedy}`
-const listOpen = (findings: readonly Finding[], check: Finding['check']) =>
+const toLine = ({ level, object, problem, remedy }: ReportedFinding) =>
+  `${level} ${object}: ${problem} => ${remedy}`
+const listOpen = (findings: readonly ReportedFinding[], check: ReportedFinding['check']) =>
   findings.filter((each) => each.check === check && each.level !== 'ok').map(toLine)
 
 const MANUAL = /^skipped the rest of the checklist: doctor cannot check backups/
@@ -129,7 +130,7 @@ describe('an AccountSet with', () =>
       /^error .* the operator does not verify/,
     ],
     ['a superuser', (c) => set(accountSet(c).status, { adminIsSuperuser: true }), /^error .* is a superuser/],
-    ['no status', (c) => delete accountSet(c).status, /^skipped .* whether the admin user is a superuser/],
+    ['no status', (c) => delete accountSet(c).status, /^error .* whether the admin user is a superuser/],
     [
       'no label',
       (c) => delete accountSet(c).metadata.labels,
@@ -212,12 +213,66 @@ describe('access to Secrets with', () =>
     ],
   ]))
 
-describe('a check is skipped, and not passed, without permission for', () => {
+describe('a check fails without permission for', () =>
   undo([
-    ['access reviews', (c) => answerTo(c, /subjectaccessreviews$/, 403), /^skipped .* subjectaccessreviews/],
-    ['AccountSets', (c) => answerTo(c, /accountsets$/, 403), /^skipped AccountSets: could not be listed/],
-    ['admission policies', (c) => answerTo(c, /mintonce-protected$/, 403), /^skipped .*mintonce-protected/],
-  ])
+    ['access reviews', (c) => answerTo(c, /subjectaccessreviews$/, 403), /^error .* subjectaccessreviews/],
+    ['admission policies', (c) => answerTo(c, /mintonce-protected$/, 403), /^error .*mintonce-protected/],
+    [
+      'a ConfigMap that the TLS check would do without',
+      (c) => {
+        set(containerOf(c, 'orders'), { envFrom: [{ configMapRef: { name: 'settings' } }] })
+        answerTo(c, /configmaps\/settings$/, 403)
+      },
+      /^error your permissions: you may not get configmaps\/settings in namespace shop/,
+    ],
+  ]))
+
+describe('what keeps a check from running', () => {
+  const listErrors = (findings: readonly ReportedFinding[]) =>
+    findings.filter(({ level }) => level === 'error').map(({ check, reason }) => `${check} ${reason}`)
+
+  /** A cluster that passes the checklist. */
+  function createPassing(): Cluster {
+    const cluster = createHardened()
+    accountSet(cluster).status.conditions = [{ type: 'Ready', status: 'True', observedGeneration: 1 }]
+    return cluster
+  }
+
+  test.for<[string, Case[1], ...string[]]>([
+    ['AccountSets', (c) => answerTo(c, /accountsets$/, 403), 'account-sets Forbidden'],
+    ['Secrets', (c) => answerTo(c, /^\/api\/v1\/secrets$/, 403), 'accounts Forbidden'],
+    ['Logins', (c) => answerTo(c, /v1alpha1\/logins$/, 403), 'logins Forbidden'],
+    ['Credentials', (c) => answerTo(c, /credentials$/, 403), 'api Forbidden'],
+    ['the status', (c) => delete accountSet(c).status.adminIsSuperuser, 'production StatusMissing'],
+  ])('is one error, and only with --production: %s', async ([, change, ...expected]) => {
+    const cluster = createPassing()
+    change(cluster)
+    expect(listErrors(await cluster.examineForProduction())).toEqual(expected)
+    expect(listErrors(await cluster.examine())).toEqual([])
+  })
+
+  test('is an error if the user has no permission at all', async () => {
+    const cluster = answerTo(createPassing(), /^\/api\/v1\/|^\/apis\/[^/]+\/[^/]+\/./, 403)
+    expect(listErrors(await cluster.examineForProduction())).toContain('installation Forbidden')
+  })
+
+  test('is not named as the cause of another error', async () => {
+    const cluster = answerTo(createPassing(), /subjectaccessreviews$/, 403)
+    set(cluster.find('Deployment', 'mintonce-apiserver').status, { readyReplicas: 0 })
+    expect(listErrors(await cluster.examineForProduction())).toContain('pods NotReady')
+  })
+
+  test.each([undefined, 'db'])(
+    'is no error if it is a manual item, or the namespace %s',
+    async (namespace) => {
+      expect(listErrors(await createPassing().examineForProduction(namespace))).toEqual([])
+    },
+  )
+
+  test('is no error if only --server is missing', async () => {
+    const findings = await createCluster('knative').examineForProduction()
+    expect(findings.filter(({ check }) => check === 'api')).toMatchObject([{ level: 'skipped' }])
+  })
 })
 
 describe('no command restricts the namespaces after a partial read, because it could stop revocations in the others', () => {

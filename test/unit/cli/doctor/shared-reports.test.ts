@@ -1,9 +1,8 @@
 import { expect, test } from 'vitest'
-import { UNEQUAL_USERS } from '../../../../src/core/recognized-phrases.ts'
 import { complaints, login } from './cases.ts'
 import { addAccountSet, createCluster } from './cluster.ts'
 
-const SUMMARY = `The users "web-a" and "web-b" ${UNEQUAL_USERS}.`
+const SUMMARY = 'The users "web-a" and "web-b" differ.'
 
 /** Without `warning`, doctor does not see the AccountSet. */
 async function findReports(warning?: string): Promise<readonly string[]> {
@@ -18,7 +17,7 @@ async function findReports(warning?: string): Promise<readonly string[]> {
     ]
     addAccountSet(cluster, spec.credentials.namespace ?? metadata.namespace, { users })
   }
-  return (await complaints(cluster)).filter((line) => line.includes(UNEQUAL_USERS))
+  return (await complaints(cluster)).filter((line) => line.includes(SUMMARY))
 }
 
 test('reports unequal users once, with the SQL of the AccountSet', async () => {

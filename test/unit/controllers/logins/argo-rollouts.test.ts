@@ -1,4 +1,5 @@
 /** How the Login controller finds, restarts and explains Argo Rollouts. A control-plane test runs the real Argo. */
+
 import { describe, expect, onTestFinished, test } from 'vitest'
 import {
   type Consumer,
@@ -11,6 +12,7 @@ import { describeOldPods } from '../../../../src/controllers/logins/consumers/ol
 import { chooseRestartTimes } from '../../../../src/controllers/logins/consumers/restart-at.ts'
 import { findObstacles } from '../../../../src/controllers/logins/obstacles/obstacles.ts'
 import { lacksRestart } from '../../../../src/controllers/logins/reconcile/rollout-watch.ts'
+import { toSentence } from '../../../../src/core/finding.ts'
 import { toTimestamp } from '../../../../src/core/text.ts'
 import type { Anything } from '../../../support/kube.ts'
 import { consumer, ownedBy, TAKES_ALL, takes } from './consumers.ts'
@@ -270,7 +272,7 @@ describe('checking before a rotation', () => {
       consumers,
     })
     expect(
-      obstacles.map(({ blocks, reason, message }) => `${blocks ? 'blocks' : 'warns'} ${reason}: ${message}`),
+      obstacles.map((each) => `${each.blocks ? 'blocks' : 'warns'} ${each.reason}: ${toSentence(each)}`),
     ).toEqual(expected.map((each) => expect.stringMatching(each)))
   })
 })

@@ -1,8 +1,10 @@
 /** What keeps a rotation from finishing. Unless a row says otherwise, two PostgreSQL accounts take turns. */
+
 import { describe, expect, test } from 'vitest'
 import { toConsumers } from '../../../../src/controllers/logins/consumers/consumers.ts'
 import { findObstacles, OBSTACLE_REASONS } from '../../../../src/controllers/logins/obstacles/obstacles.ts'
 import type { RotationSetup } from '../../../../src/controllers/logins/obstacles/setup.ts'
+import { toSentence } from '../../../../src/core/finding.ts'
 import { SERVERS } from '../../../../src/databases/index.ts'
 import { consumer, ownedBy, TAKES_ALL, takes, variable } from './consumers.ts'
 
@@ -212,15 +214,13 @@ describe.each(Object.entries(TABLE))('%s', (_title, rows) => {
     expect(found.map(({ reason, blocks }) => `${reason} ${blocks ? 'blocks' : 'warns'}`).join(', ')).toBe(
       expected,
     )
-    if (message) expect(found[0]?.message).toContain(message)
+    if (message) expect(found.map(toSentence)[0]).toContain(message)
   })
 })
 
 describe('the advice for a fixed username', () => {
   const adviceFor = (accounts: Pick<RotationSetup, 'accounts'>) =>
-    find({ ...deployment(withLiteral('web-a', takes('password'))), ...accounts })[0]?.message.split(
-      "other's password: ",
-    )[1]
+    find({ ...deployment(withLiteral('web-a', takes('password'))), ...accounts })[0]?.remedy
 
   test.each([SERVERS.mysql, SERVERS.mariadb])('starts with dualPassword on $scheme', ({ format }) => {
     expect(adviceFor(accountsOf(format, 'web-a', 'web-b'))).toMatch(
