@@ -243,10 +243,11 @@ revoke() {
   local code=$?
   # With 8 and 9 the revocation is stored, so repeating it would not help.
   case $code in 0 | 8 | 9) must_revoke=false ;; esac
+  # 9 means that the plugin cannot rule out a surviving session, which is what this script then tests.
   # In a trap, a bare `return` would return the script's exit code.
-  [ $code = 0 ] && return 0
+  case $code in 0 | 9) return 0 ;; esac
   result=$FAILED
-  echo "FAIL $name: kubectl revoke --wait exited with $code, so the password may still work"
+  echo "FAIL $name: kubectl revoke exited with $code, so the password may still work"
   return 1
 }
 
@@ -424,7 +425,7 @@ clean_up() {
   rm -rf "$folder"
   if $must_revoke && ! revoke; then
     # The options may include a token command, which can hold a secret.
-    echo "Run \"kubectl revoke $name --wait\", with the namespace and the cluster or server that you gave this script." >&2
+    echo "Run \"kubectl revoke $name\", with the namespace and the cluster or server that you gave this script." >&2
     code=$FAILED
   fi
   exit "$code"

@@ -97,15 +97,15 @@ Running a command:
   their own mechanism. All other programs, including PostgreSQL clients, receive PGUSER, PGPASSWORD,
   DB_USERNAME and DB_PASSWORD. With --forward, they also receive PGHOST, PGPORT, DB_HOST and DB_PORT. If the
   account has an address, the plugin passes its host and database to the command, and opens a tunnel if the
-  host is a Service. Through a tunnel, a PostgreSQL client with -h or --host exits with code 2 before minting,
-  unless that host is the account's own.
+  host is a Service. Through a tunnel, a PostgreSQL or MySQL tool must not name another host with -h or --host:
+  the plugin then exits with code 2 before minting.
 
   The commands of a team member on one machine share a password, and the last one to exit revokes it. With
   --keep, --ttl or a different --reason, or if a new password would last more than twice as long, a command
   replaces that password instead.
 
   For any other account, a second command always replaces the password of the first and prints a warning. If
-  the account belongs to an AccountSet and the passwords have a TTL, the last command on this machine revokes.
+  the account belongs to an AccountSet, the last command on this machine revokes.
 
 Using --parallel:
   In a team, each identity has 32 slots in addition to its ordinary account. With --parallel, the plugin mints

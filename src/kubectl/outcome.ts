@@ -2,15 +2,28 @@
  * Turns the result of a wait into the exit code and the messages of `kubectl mint` and `kubectl revoke`. They succeed
  * only if the outcome holds, or if nobody could have found out. A command's cleanup has its own rules.
  */
+import { findObstacle } from '../client/applied.ts'
+import type { Issued } from '../client/client.ts'
 import { SESSIONS_STAY } from '../core/kept-sessions.ts'
+import { UNLISTED_REPLICAS } from '../core/unchecked-replicas.ts'
 import type { Issue } from './command-line.ts'
 import { EXIT, type Exit } from './exit-codes.ts'
-import { ASK_DOCTOR, type Waited } from './wait.ts'
+import { ASK_DOCTOR, notYet, type Waited } from './wait.ts'
 
 type Wait = Pick<Issue, 'isWaitExplicit'>
+type SessionFacts = Pick<Waited, 'keepsSessions' | 'hasUnlistedReplicas'>
 
-const UNLISTED_REPLICAS =
-  'the user is locked, but its sessions may survive on a standby that the AccountSet does not list. Add each standby to spec.server.replicas, or set "replicas: []" if none serves clients'
+/**
+ * Adds what the response to a revocation has already shown. A caller who cannot follow the Credential must not succeed
+ * if the password or a session is known to be at risk.
+ */
+export function withKnownDoubts(waited: Waited, issued: Issued): Waited {
+  if (!waited.isUnobservable) return waited
+  const obstacle = findObstacle(issued)
+  if (obstacle) return notYet(obstacle.message)
+  const [survivors] = explainSurvivors(issued.status)
+  return survivors ? { code: EXIT.notReported, but: `${waited.but}, and ${survivors}` } : waited
+}
 
 /** Reports a change that the engine has not confirmed. Undefined if it has. `change` is the subject of the message. */
 export function judgeUnconfirmed(change: string, waited: Waited, wait: Wait): Exit | undefined {
@@ -22,14 +35,14 @@ export function judgeUnconfirmed(change: string, waited: Waited, wait: Wait): Ex
 }
 
 /** Returns the reasons why a session may have survived an applied revocation. */
-export const explainSurvivors = ({ keepsSessions, hasUnlistedReplicas }: Waited): readonly string[] => [
+export const explainSurvivors = ({ keepsSessions, hasUnlistedReplicas }: SessionFacts): readonly string[] => [
   ...(keepsSessions ? [SESSIONS_STAY] : []),
-  ...(hasUnlistedReplicas ? [UNLISTED_REPLICAS] : []),
+  ...(hasUnlistedReplicas ? [`the revocation does not reach every server. ${UNLISTED_REPLICAS}`] : []),
 ]
 
 /** Reports an applied revocation that a session may have survived. Undefined if none has. */
-export function judgeSurvivors(waited: Waited, prefix = ''): Exit | undefined {
-  const lines = explainSurvivors(waited).map((why) => `error: ${prefix}${why}`)
+export function judgeSurvivors(facts: SessionFacts, prefix = ''): Exit | undefined {
+  const lines = explainSurvivors(facts).map((why) => `error: ${prefix}${why}`)
   return lines.length > 0 ? { code: EXIT.notReported, lines } : undefined
 }
 

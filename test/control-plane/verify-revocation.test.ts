@@ -457,14 +457,14 @@ test('fails for a replica that keeps a cached login', async () => {
   await expectRevoked(sites.mysql, ran)
 })
 
-test('checks each address even if kubectl revoke --wait fails', async () => {
+test('checks each address even if kubectl revoke fails', async () => {
   const { primary, listed, operatorToListed } = sites.db
   onTestFinished(() => operatorToListed.set('forwards'))
   const ran = await verify(sites.db, [TEAM, at(primary), at(listed), '--wait 10s'], {
     when: ['Revoking', () => operatorToListed.set('resets')],
   })
   expect(ran.linesOf('FAIL'), ran.output).toEqual([
-    expect.stringContaining('kubectl revoke --wait exited with 8'),
+    expect.stringContaining('kubectl revoke exited with 8'),
     `${at(listed)}: the session survived the revocation`,
   ])
   expect(ran.linesOf('PASS')).toContain(`${at(primary)}: the session was terminated`)

@@ -66,7 +66,8 @@ interface Waiting {
   readonly progress: Progress
   /** The revocations of other runs that this one has repeated, or that are unfinished. */
   readonly earlier: readonly Credential[]
-  readonly waitMs: number
+  /** The end of the wait, on the clock of `performance.now`. */
+  readonly until: number
   /** Revokes the passwords in a new list, and updates `progress`. */
   readonly revokeListed: (listed: readonly Credential[]) => Promise<unknown>
 }
@@ -76,14 +77,13 @@ interface Waiting {
  * New passwords are revoked and awaited in the same way. One timeout covers all of the waits.
  */
 export async function awaitEngines(waiting: Waiting, context: Context): Promise<Verdict> {
-  const { progress, earlier, waitMs, revokeListed } = waiting
+  const { progress, earlier, until, revokeListed } = waiting
   const { search, list, say } = context
-  const until = performance.now() + waitMs
   const results = new Map<string, Waited>()
   let pending = [...progress.revoked.values(), ...earlier]
   for (let round = 1; ; round += 1) {
     const leftMs = Math.max(0, until - performance.now())
-    for (const [name, result] of await waitForAll(pending, () => list(LIST_TIMEOUT_MS), leftMs))
+    for (const [name, result] of await waitForAll(pending, progress, () => list(LIST_TIMEOUT_MS), leftMs))
       results.set(name, result)
 
     const listed = await listPatiently(context, until)

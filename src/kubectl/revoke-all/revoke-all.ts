@@ -11,6 +11,7 @@ import { isApplied, isUnapplied } from '../wait.ts'
 import { needsRepeat, orderForComparison, passwordStateOf } from './choose.ts'
 import { awaitEngines, findSurvivors, firstLineOf, judgeWithoutWait, reportObstacles } from './confirm.ts'
 import { type Context, createContext } from './context.ts'
+import { checkLostMembers } from './lost-members.ts'
 import {
   explainUnknownName,
   fullName,
@@ -51,7 +52,8 @@ export async function revokeAll(
   if (unknownName) {
     // The name may have dropped out of a history.
     for (const line of [...unknownName, ...warnOfSessions(search, listed.value)]) say(line)
-    return EXIT.notFound
+    const { exits } = await checkLostMembers(listed.value, endOfWait(search), context)
+    return exits[0] ?? EXIT.notFound
   }
 
   const cancelWarning = dryRun
@@ -66,6 +68,10 @@ export async function revokeAll(
   codes.push(...exits, ...[...failed.values()].map(({ code }) => code))
   return codes.toSorted((one, other) => one - other)[0] ?? EXIT.done
 }
+
+/** Returns when a wait that starts now ends. Undefined if the command does not wait. */
+const endOfWait = ({ waitMs, dryRun }: Search): number | undefined =>
+  waitMs && !dryRun ? performance.now() + waitMs : undefined
 
 async function revokeAndConfirm(first: readonly Credential[], context: Context) {
   const { search, say } = context
@@ -93,12 +99,15 @@ async function revokeAndConfirm(first: readonly Credential[], context: Context) 
     .filter((each) => passwordStateOf(each, subject) === 'revoked')
     .filter((each) => !revoked.has(fullName(each)) && !failed.has(fullName(each)))
   const earlier = revokedBefore.filter((each) => repeated.has(fullName(each)) || isUnfinished(each))
-  const verdict = isWaiting
-    ? await awaitEngines({ progress, earlier, waitMs, revokeListed }, context)
+  const until = endOfWait(search)
+  const lost = await checkLostMembers(first, until, context)
+  const verdict = until
+    ? await awaitEngines({ progress, earlier, until, revokeListed }, context)
     : judgeWithoutWait(progress, earlier, context)
   if (!waitMs && revokedBefore.some((each) => needsRepeat(each, subject) && !isUnfinished(each)))
     say(SUGGEST_WAIT)
-  return { ...verdict, progress, hasWarned: verdict.hasWarned || hasDoubts || context.hasServerWarned() }
+  const hasWarned = verdict.hasWarned || lost.hasWarned || hasDoubts || context.hasServerWarned()
+  return { ...verdict, exits: [...verdict.exits, ...lost.exits], progress, hasWarned }
 }
 
 function reportFailures({ failed }: Progress, { say }: Context): void {

@@ -1,7 +1,7 @@
 /** Revokes the passwords that a list shows, and retries the failures that may be transient. */
 
 import { findObstacle } from '../../client/applied.ts'
-import type { Condition, Credential } from '../../client/client.ts'
+import type { Condition, Credential, Issued } from '../../client/client.ts'
 import { forEachLimited } from '../../core/concurrency.ts'
 import { sleep } from '../../core/time-limit.ts'
 import { EXIT, type Exit, WORTH_RETRYING } from '../exit-codes.ts'
@@ -25,6 +25,8 @@ export interface Progress {
   readonly toRepeat: Set<string>
   /** What keeps an AccountSet from applying a revocation of this run. */
   readonly obstacles: Map<string, Condition>
+  /** The responses for the accounts that their AccountSet no longer lists. */
+  readonly removed: Map<string, Issued['status']>
 }
 
 export function createProgress(listed: readonly Credential[], { subject, waitMs, dryRun }: Search): Progress {
@@ -35,6 +37,7 @@ export function createProgress(listed: readonly Credential[], { subject, waitMs,
     failed: new Map(),
     toRepeat: new Set(repeats.map(fullName)),
     obstacles: new Map(),
+    removed: new Map(),
   }
 }
 
@@ -67,7 +70,7 @@ const mayBeTransient = ({ code }: Exit): boolean => WORTH_RETRYING.includes(code
 
 async function revokeListed(
   listed: readonly Credential[],
-  { revoked, repeated, failed, toRepeat, obstacles }: Progress,
+  { revoked, repeated, failed, toRepeat, obstacles, removed }: Progress,
   { search, revoke, report }: Context,
 ): Promise<void> {
   await forEachLimited(listed, AT_ONCE, async (credential) => {
@@ -86,6 +89,7 @@ async function revokeListed(
     toRepeat.delete(name)
     const obstacle = findObstacle(answer.value)
     if (obstacle) obstacles.set(name, obstacle)
+    if (answer.value.status.isRemoved) removed.set(name, answer.value.status)
     if (isRepeat) return void repeated.add(name)
     revoked.set(name, credential)
     await report(credential)

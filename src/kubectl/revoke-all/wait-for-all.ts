@@ -6,8 +6,17 @@ import type { Credential } from '../../client/client.ts'
 import { createAlarm, timeLimit } from '../../core/time-limit.ts'
 import type { Called } from '../calls.ts'
 import { EXIT } from '../exit-codes.ts'
-import { cannotTell, hasLeft, judgeApplied, notYet, replacedBy, type Waited } from '../wait.ts'
+import {
+  cannotTell,
+  finishedRemoval,
+  hasLeft,
+  judgeApplied,
+  notYet,
+  replacedBy,
+  type Waited,
+} from '../wait.ts'
 import { fullName } from './messages.ts'
+import type { Progress } from './rounds.ts'
 
 const FIRST_PAUSE_MS = 100
 const LONGEST_PAUSE_MS = 2000
@@ -18,6 +27,7 @@ const LONGEST_PAUSE_MS = 2000
  */
 export async function waitForAll(
   revoked: readonly Credential[],
+  { removed }: Pick<Progress, 'removed'>,
   list: () => Promise<Called<readonly Credential[]>>,
   waitMs: number,
 ): Promise<ReadonlyMap<string, Waited>> {
@@ -30,8 +40,10 @@ export async function waitForAll(
   function hear(listed: readonly Credential[]): void {
     const byName = new Map(listed.map((each) => [fullName(each), each]))
     for (const before of pending) {
-      const outcome = judge(before, byName.get(fullName(before)))
-      results.set(fullName(before), typeof outcome === 'string' ? notYet(outcome) : outcome)
+      const name = fullName(before)
+      const removal = byName.has(name) ? undefined : removed.get(name)
+      const outcome = removal ? finishedRemoval(removal) : judge(before, byName.get(name))
+      results.set(name, typeof outcome === 'string' ? notYet(outcome) : outcome)
       if (typeof outcome !== 'string') pending.delete(before)
     }
   }

@@ -212,23 +212,72 @@ describe('examples/curl/mintonce.sh', () => {
     },
   )
 
-  describe('with_password', () => {
-    const saying = (reason: string, more: object = {}) =>
-      stored({
-        status: { id: 'ours', username: 'job', password: 'secret', conditions: [{ reason }], ...more },
-      })
-    const read = (reason: string, id: string) => saying(reason, { password: { id } })
-    const failing = (code: number, reason: string) =>
-      status(code, 'no', { details: { causes: [{ reason }] } })
-    const APPLIED = saying('Applied')
-    const CONFLICT = failing(409, 'CredentialChanged')
-    const REPLACED = failing(409, 'PasswordReplaced')
-    const SHELLS = [
-      ['sh', '-eu'],
-      ['bash', '--norc', '-euo', 'pipefail'],
-    ] as const
-    const requests = () => asked.map((line) => line.split(/[/?]/).at(-1)).join(' ')
+  const saying = (reason: string, more: object = {}) =>
+    stored({
+      status: { id: 'ours', username: 'job', password: 'secret', conditions: [{ reason }], ...more },
+    })
+  const noticing = (reason: string, notice: string) => saying(reason, { notices: [{ reason: notice }] })
+  const read = (reason: string, id: string, more: object = {}) =>
+    saying(reason, { password: { id }, ...more })
+  const failing = (code: number, reason: string) => status(code, 'no', { details: { causes: [{ reason }] } })
+  const APPLIED = saying('Applied')
+  const CONFLICT = failing(409, 'CredentialChanged')
+  const REPLACED = failing(409, 'PasswordReplaced')
+  const FORBIDDEN = status(403, 'may not get')
+  const SHELLS = [
+    ['sh', '-eu'],
+    ['bash', '--norc', '-euo', 'pipefail'],
+  ] as const
+  const requests = () => asked.map((line) => line.split(/[/?]/).at(-1)).join(' ')
 
+  const MANAGED = stored({ status: { id: 'ours', password: 'secret', accountSet: 'orders' } })
+  const REVOKE = 'mintonce_revoke team ours'
+  test.each<[string, string, Instead[], number, RegExp]>([
+    [
+      'mint web',
+      'waits for an AccountSet',
+      [MANAGED, read('Pending', 'ours'), read('Applied', 'ours')],
+      0,
+      /^$/,
+    ],
+    ['mint web', 'fails with the operator', [MANAGED, read('Failed', 'ours')], 3, /was not applied: Failed/],
+    ['mint web', 'needs no permission to read', [MANAGED, FORBIDDEN], 0, /^note: .*may not get$/m],
+    [`mint web '{"spec": {"waitSeconds": 0}}'`, 'does not wait', [MANAGED], 0, /^$/],
+    [REVOKE, 'needs no report from another engine', [saying('NotReported')], 0, /^note: /],
+    [
+      REVOKE,
+      'needs a report from an AccountSet',
+      [saying('NotReported', { accountSet: 'orders' })],
+      1,
+      /may work/,
+    ],
+    [REVOKE, 'needs no permission to read', [REPLACED, FORBIDDEN], 0, /^note: /m],
+    [REVOKE, 'fails beside an unlisted standby', [noticing('UnlistedReplicas', 'UnlistedReplicas')], 9, /^$/],
+    [REVOKE, 'fails if sessions stay open', [noticing('Applied', 'SessionsKept')], 9, /^$/],
+    [
+      REVOKE,
+      'names the remedy when it is repeated',
+      [REPLACED, read('Applied', 'next', { hasUnlistedReplicas: true })],
+      9,
+      /spec\.server\.replicas/,
+    ],
+  ])('%s %s', async (line, _what, answers, code, stderr) => {
+    for (const shell of SHELLS) {
+      ;[queued, asked] = [[...answers], []]
+      const done = await pasteInto(shell, [CALLER, SCRIPT, 'sleep() { :; }', line])
+      const stdout = line === REVOKE ? '' : 'secret\n'
+      expect(done).toMatchObject({ code, stdout, stderr: expect.stringMatching(stderr) })
+      expect(asked).toHaveLength(answers.length)
+    }
+  })
+
+  test('the server accepts a body that asks not to wait', async () => {
+    expect(await paste(CALLER, SCRIPT, `mint ${WEB} '{"spec": {"waitSeconds": 0}}'`)).toMatchObject({
+      code: 0,
+    })
+  })
+
+  describe('with_password', () => {
     test.each<[string, Instead[], string, number, string]>([
       [
         'retries while no slot is free',
@@ -281,6 +330,13 @@ describe('examples/curl/mintonce.sh', () => {
         4,
         'ran',
       ],
+      [
+        'succeeds beside an unlisted standby',
+        [APPLIED, noticing('UnlistedReplicas', 'UnlistedReplicas')],
+        'mint revoke',
+        0,
+        'ran',
+      ],
       ['fails if the revocation is not applied', [APPLIED, saying('Failed')], 'mint revoke', 4, 'ran'],
       [
         'lets the next job take the slot',
@@ -314,7 +370,7 @@ describe('examples/curl/mintonce.sh', () => {
     test.each<[string, Instead[], string, string]>([
       ['an unknown id', [APPLIED, UNKNOWN_ID], 'mint revoke', MAY_WORK],
       [
-        'an id that version 0.10.0 only assumes to be replaced',
+        'a replaced id whose Credential is gone',
         [APPLIED, REPLACED, status(404, 'no record')],
         'mint revoke id=ours',
         MAY_WORK,
@@ -329,13 +385,7 @@ describe('examples/curl/mintonce.sh', () => {
         'stored code',
         [APPLIED, failed('The user is locked and has no session. Minting will not unlock it')],
         'mint revoke',
-        'the user is locked and has no session, but its slot is blocked',
-      ],
-      [
-        'a session that survives',
-        [APPLIED, failed('The user is locked, but the connection')],
-        'mint revoke',
-        MAY_WORK,
+        'unless the user is reported as locked',
       ],
     ])(
       'after %s, the cleanup fails at once and reports what is known',

@@ -42,9 +42,11 @@ export interface Hooks {
   readonly isPipeClosed?: boolean
   /** Sent with the response to each revoke. */
   readonly warning?: string
+  /** More fields of the status in that response. */
+  readonly response?: object
 }
 
-function serve(items: Anything[], { onRevoke, onList, warning }: Hooks) {
+function serve(items: Anything[], { onRevoke, onList, warning, response }: Hooks) {
   function list(url: URL, namespace: string | undefined): Response {
     const shown = items.filter(({ metadata }) => !namespace || metadata.namespace === namespace)
     const start = Number(url.searchParams.get('continue'))
@@ -69,7 +71,7 @@ function serve(items: Anything[], { onRevoke, onList, warning }: Hooks) {
     )
       return statusOf(409, 'Conflict', 'changed')
     if (!url.searchParams.has('dryRun')) write(item, 'Revoke', 'admin', { reason })
-    const status = { username: 'user', issuedAt: 'now' }
+    const status = { username: 'user', issuedAt: 'now', ...response }
     const headers = warning ? { Warning: `299 - "${warning}"` } : {}
     return Response.json(
       { apiVersion, kind: 'CredentialRequest', metadata, status },

@@ -38,10 +38,16 @@ async function start(status?: object, answerForSets?: () => Response) {
     (await callOver(cluster, 'POST', `credentials/${TEAM}/${verb}`, TENANT, spec)).body.status
   await call('mint')
 
+  let afterList: (() => Promise<unknown>) | undefined
+  const afterEachList = (change: () => Promise<unknown>) => {
+    afterList = change
+  }
+
   async function toMintService(request: Request): Promise<Response> {
     const [, path = ''] = request.url.split(`/namespaces/${TENANT}/`)
     const { spec } = JSON.parse((await request.text()) || '{}')
     const { status, body, warning } = await callOver(cluster, request.method, path, TENANT, spec)
+    if (body.kind === 'CredentialList') await afterList?.()
     return Response.json(body, { status, headers: warning ? { warning } : {} })
   }
   const revoke = (line: string) =>
@@ -63,7 +69,7 @@ async function start(status?: object, answerForSets?: () => Response) {
     })
   const deleteSecret = async () =>
     cluster.admin.remove(`/api/v1/namespaces/${TENANT}/secrets/${(await readOwn()).metadata.name}`)
-  return { call, revoke, readReason, isRevoked, recover, deleteSecret }
+  return { call, revoke, readReason, isRevoked, recover, deleteSecret, setStatus, afterEachList }
 }
 
 const FORBIDDEN = () => statusOf(403, 'Forbidden', 'no')
@@ -112,10 +118,75 @@ test('a wait for a revocation follows a later revocation', async () => {
 
 test('deleting the account Secret, as the error advises, ends the reports about a missing AccountSet', async () => {
   const { revoke, deleteSecret } = await start()
-  expect((await revoke(`--everyone ${TEAM}`)).stderr).toContain('and then delete its account Secret')
+  expect((await revoke('--person=jane')).stderr).toContain('and then delete its account Secret')
   await deleteSecret()
-  expect(await revoke(`--everyone ${TEAM}`)).toMatchObject({ code: 0 })
+  expect(await revoke('--person=jane')).toMatchObject({
+    code: 4,
+    stderr: expect.not.stringContaining('still work'),
+  })
 })
+
+test('--everyone does not pass for a team without members if its AccountSet is missing', async () => {
+  const { revoke, deleteSecret } = await start()
+  await deleteSecret()
+  expect(await revoke(`--everyone ${TEAM} --wait=1ms`)).toMatchObject({ code: 8 })
+})
+
+test.each(['', ' --wait=0'])(
+  'kubectl revoke --id%s exits with 8 if the AccountSet is missing, and so does a second run',
+  async (wait) => {
+    const { call, revoke } = await start()
+    const line = `${TEAM} --id=${(await call('mint')).id}${wait}`
+    const failure = { code: 8, stderr: expect.stringMatching(/AccountSet \S+ does not exist\./) }
+    expect(await revoke(line)).toMatchObject(failure)
+    expect(await revoke(line)).toMatchObject({ ...failure, stdout: expect.stringContaining('unchanged') })
+  },
+)
+
+describe.each(['--person=jane', `--everyone ${TEAM}`])(
+  "kubectl revoke %s after a member's Secret is deleted",
+  (line) => {
+    async function lose() {
+      const started = await start(HEALTHY)
+      await started.recover()
+      await started.deleteSecret()
+      return started
+    }
+    const LOST = /a password in the team \S+ may still work/
+
+    test('exits with 8 while the operator still reports that member', async () => {
+      expect(await (await lose()).revoke(`${line} --wait=1ms`)).toMatchObject({
+        code: 8,
+        stderr: expect.stringMatching(LOST),
+      })
+    })
+
+    test('exits with 8 while the operator has yet to search for that member', async () => {
+      const { revoke, setStatus } = await lose()
+      await setStatus({ teams: [{ ...HEALTHY.teams[0], mayHaveLostMembers: true }] })
+      expect(await revoke(`${line} --wait=1ms`)).toMatchObject({
+        code: 8,
+        stderr: expect.stringMatching(LOST),
+      })
+    })
+
+    test('stops waiting once the operator has locked that member', async () => {
+      const { revoke, setStatus, afterEachList } = await lose()
+      afterEachList(() => setStatus(HEALTHY))
+      // Without the Secret, nothing names the person.
+      const code = line.startsWith('--person') ? 4 : 0
+      expect(await revoke(line)).toMatchObject({ code, stderr: expect.not.stringMatching(LOST) })
+    })
+
+    test('only warns with --wait=0', async () => {
+      const { code, stderr } = await (await lose()).revoke(`${line} --wait=0`)
+      expect([code === 8, stderr]).toEqual([
+        false,
+        expect.stringMatching(/^warning: a password in the team/m),
+      ])
+    })
+  },
+)
 
 test('only a revoked Credential has the reason AccountSetMissing, because a Login waits for Pending during a restore', async () => {
   const { call, readReason } = await start()
@@ -125,7 +196,7 @@ test('only a revoked Credential has the reason AccountSetMissing, because a Logi
 })
 
 describe.each([TEAM, '--person=jane', `--everyone ${TEAM}`])('kubectl revoke %s', (line) => {
-  test.each(['', ' --wait=1h'])(
+  test.each(['', ' --wait=0', ' --wait=1h'])(
     '%s exits with 8 if the AccountSet is missing, and so does a second run',
     async (wait) => {
       const { revoke } = await start()
@@ -143,8 +214,8 @@ describe.each([TEAM, '--person=jane', `--everyone ${TEAM}`])('kubectl revoke %s'
     },
   )
 
-  test('exits with 0 during an outage, and states once that the password still works', async () => {
-    const { code, stdout, stderr } = await (await start(OUTAGE)).revoke(line)
+  test('with --wait=0, exits with 0 during an outage, and states once that the password still works', async () => {
+    const { code, stdout, stderr } = await (await start(OUTAGE)).revoke(`${line} --wait=0`)
     expect([code, stdout]).toEqual([0, expect.stringContaining(' revoked ')])
     expect(stderr).toMatch(new RegExp(`^warning: .* the password still works\\. .*${CAUSE}$`, 'm'))
     expect(stderr.match(/cannot apply changes now/g)).toHaveLength(1)
@@ -153,7 +224,7 @@ describe.each([TEAM, '--person=jane', `--everyone ${TEAM}`])('kubectl revoke %s'
 
   test('ends without a doubt if the outage ends during the wait, even after a second revocation', async () => {
     const { call, revoke, isRevoked, recover } = await start(OUTAGE)
-    const waiting = revoke(`${line} --wait=1h`)
+    const waiting = revoke(line)
     await isRevoked()
     await call('revoke')
     await recover()
@@ -167,9 +238,9 @@ describe.each([TEAM, '--person=jane', `--everyone ${TEAM}`])('kubectl revoke %s'
   })
 
   test.each([FORBIDDEN, FAILED, NOT_SERVED])(
-    'exits with 0 if the AccountSet cannot be read (%#)',
+    'with --wait=0, exits with 0 if the AccountSet cannot be read (%#)',
     async (answer) => {
-      expect(await (await start(undefined, answer)).revoke(line)).toMatchObject({
+      expect(await (await start(undefined, answer)).revoke(`${line} --wait=0`)).toMatchObject({
         code: 0,
         stderr: expect.stringContaining('assume that the password still works'),
       })
@@ -177,7 +248,7 @@ describe.each([TEAM, '--person=jane', `--everyone ${TEAM}`])('kubectl revoke %s'
   )
 
   test('raises no alarm if nothing is in the way', async () => {
-    const { code, stderr } = await (await start(HEALTHY)).revoke(line)
+    const { code, stderr } = await (await start(HEALTHY)).revoke(`${line} --wait=0`)
     expect([code, stderr]).toEqual([0, expect.not.stringContaining('assume that')])
   })
 

@@ -4,6 +4,7 @@ import { credential, ENDED, member, mintedBy, revokeAmong, TEAM, team, write } f
 import { statusOf } from './fake-kubectl.ts'
 
 const JANE = ['--person', 'jane']
+const NO_WAIT = '--wait=0'
 const two = () => [member('jane', 'a'), mintedBy('jane', 'b')]
 
 describe('--person', () => {
@@ -19,14 +20,14 @@ describe('--person', () => {
 
   test("revokes the person's own passwords and those that they minted, including through impersonation", async () => {
     const items = cluster()
-    expect(await revokeAmong(items, [...JANE, '--reason=left'])).toMatchObject({
+    expect(await revokeAmong(items, [...JANE, '--reason=left', NO_WAIT])).toMatchObject({
       code: 0,
       live: ['bobs', 'taken-over', 'elsewhere'],
       stdout: 'db/janes revoked for jane\ndb/shared revoked\ndb/as-bob revoked\n',
       stderr: [
         'warning: jane has minted db/taken-over, and somebody has replaced that password since. They may still have a session, which can set a new password.',
         'To terminate all sessions of db/taken-over and revoke the password of bob, run:',
-        '  kubectl revoke taken-over --wait -n db',
+        '  kubectl revoke taken-over -n db',
         'The password stops working once the engine applies the change.',
         'Revoked 3 passwords of jane in the namespace db, but a way in may be left: see above.\n',
       ].join('\n'),
@@ -42,7 +43,7 @@ describe('--person', () => {
   })
 
   test('changes nothing in a dry run, and does not wait', async () => {
-    expect(await revokeAmong(two(), [...JANE, '--dry-run=server', '--wait'])).toMatchObject({
+    expect(await revokeAmong(two(), [...JANE, '--dry-run=server'])).toMatchObject({
       code: 0,
       live: ['a', 'b'],
       stdout: 'db/a revoked for jane (server dry run)\ndb/b revoked (server dry run)\n',
@@ -50,19 +51,19 @@ describe('--person', () => {
     })
   })
 
-  test('succeeds without a write if all is revoked already', async () => {
+  test('with --wait=0, succeeds without a write if all is revoked already', async () => {
     const items = two().map((each) => write(each, 'Revoke', 'admin'))
-    const { code, stderr, requests } = await revokeAmong(items, JANE)
+    const { code, stderr, requests } = await revokeAmong(items, [...JANE, NO_WAIT])
     expect([code, requests.length]).toEqual([0, 1])
     expect(stderr).toMatch(
-      /^.* Add --wait to revoke them again.*\nNothing to revoke: jane has no live password in the namespace db.\n$/,
+      /^.* Leave out --wait=0 to revoke them again.*\nNothing to revoke: jane has no live password in the namespace db.\n$/,
     )
   })
 
   test('does not report a password as invalid while its revocation is pending', async () => {
     const item = write(member('jane', 'a'), 'Revoke', 'admin')
     item.status.conditions = [{ type: 'Applied', status: 'False', reason: 'Pending', message: 'not yet' }]
-    const { stderr } = await revokeAmong([item], JANE)
+    const { stderr } = await revokeAmong([item], [...JANE, NO_WAIT])
     expect(stderr).toMatch(/^warning: db\/a was revoked earlier, .* may still work.*\nNothing new to revoke/)
   })
 
@@ -132,7 +133,7 @@ describe('an account that somebody else has minted after the person', () => {
       code: 0,
       live: ['web'],
       stderr: expect.stringMatching(
-        /^warning: jane has minted shop\/web,.*\n.* of li, run:\n {2}kubectl revoke web --wait -n shop --context=prod\nNothing new .* a way in may be left/,
+        /^warning: jane has minted shop\/web,.*\n.* of li, run:\n {2}kubectl revoke web -n shop --context=prod\nNothing new .* a way in may be left/,
       ),
     })
   })
@@ -185,8 +186,8 @@ describe('the summary does not report a password as invalid', () => {
   }
 
   test.each([
-    [JANE, 0],
-    [['--everyone', TEAM], 0],
+    [[...JANE, NO_WAIT], 0],
+    [['--everyone', TEAM, NO_WAIT], 0],
     [[...JANE, '--wait=1ms'], 8],
   ])('if the engine is behind: %j', async (args, code) => {
     expect(
@@ -201,7 +202,7 @@ describe('the summary does not report a password as invalid', () => {
 
   test('if nothing has confirmed an earlier revocation', async () => {
     const item = reporting(write(mintedBy('jane', 'a'), 'Revoke', 'admin'), 'Unknown')
-    expect(await revokeAmong([item], JANE)).toMatchObject({
+    expect(await revokeAmong([item], [...JANE, NO_WAIT])).toMatchObject({
       code: 0,
       stderr: expect.stringMatching(/^warning: db\/a .* has not confirmed .*\nNothing new to revoke/),
     })
@@ -210,11 +211,13 @@ describe('the summary does not report a password as invalid', () => {
   test('if an earlier revocation has left the sessions open', async () => {
     const item = write(mintedBy('jane', 'a'), 'Revoke', 'admin')
     item.status.keepsSessions = true
-    expect((await revokeAmong([item], JANE)).stderr).toMatch(/open sessions stay.*\nNothing new to revoke/)
+    expect((await revokeAmong([item], [...JANE, NO_WAIT])).stderr).toMatch(
+      /open sessions stay.*\nNothing new to revoke/,
+    )
   })
 })
 
-describe.each([[JANE], [['--everyone', TEAM]]])('the advice after %j', (args) => {
+describe.each([[[...JANE, NO_WAIT]], [['--everyone', TEAM, NO_WAIT]]])('the advice after %j', (args) => {
   test('omits "The password stops working" if the server has warned', async () => {
     const { stderr } = await revokeAmong([member('jane', 'a')], args, { warning: 'it may still work' })
     expect(stderr).toMatch(/^Warning: it may still work\nRevoked 1 .* a way in may be left: see above.\n$/)
@@ -241,13 +244,13 @@ test('the advice on open sessions fits the engine', async () => {
   )
 })
 
-describe('--wait with an account that is already revoked', () => {
+describe('an account that is already revoked', () => {
   const revokedMember = () => write(member('jane', 'a'), 'Revoke', 'admin')
   const operations = ({ status }: Anything) => status.history.map(({ operation }: Anything) => operation)
 
   test.each([[JANE], [['--everyone', TEAM]]])('revokes it again for %j', async (args) => {
     const item = revokedMember()
-    expect(await revokeAmong([item], [...args, '--wait'])).toMatchObject({
+    expect(await revokeAmong([item], args)).toMatchObject({
       code: 0,
       stdout: '',
       stderr: expect.stringMatching(/^Repeated 1 earlier revocation. Nothing new to revoke.*\n$/),
@@ -258,7 +261,7 @@ describe('--wait with an account that is already revoked', () => {
   test('summarizes many repeated revocations in one line, and still mentions their pooler', async () => {
     const slots = [...Array(32).keys()].map((slot) => write(member('jane', `slot-${slot}`), 'Revoke', 'jane'))
     for (const { status } of slots) status.clientHost = 'pooler'
-    const { stderr } = await revokeAmong([...slots, member('jane', 'live')], [...JANE, '--wait'])
+    const { stderr } = await revokeAmong([...slots, member('jane', 'live')], JANE)
     expect(stderr.split('\n')).toEqual([
       `db/live: ${ENDED}.`,
       expect.stringContaining('If pooler is a connection pooler'),
@@ -282,7 +285,7 @@ describe('--wait with an account that is already revoked', () => {
     const item = revokedMember()
     const failures = [statusOf(409, 'Conflict', 'changed')]
     const onRevoke = () => failures.pop()
-    expect(await revokeAmong([item], [...JANE, '--wait'], { onRevoke })).toMatchObject({
+    expect(await revokeAmong([item], JANE, { onRevoke })).toMatchObject({
       code: 0,
       stdout: '',
     })
@@ -291,12 +294,12 @@ describe('--wait with an account that is already revoked', () => {
 
   test('fails if the revocation is denied', async () => {
     const onRevoke = () => statusOf(403, 'Forbidden', 'no')
-    expect(await revokeAmong([revokedMember()], [...JANE, '--wait'], { onRevoke })).toMatchObject({ code: 3 })
+    expect(await revokeAmong([revokedMember()], JANE, { onRevoke })).toMatchObject({ code: 3 })
   })
 
   test("leaves a Login's account alone, and changes nothing in a dry run", async () => {
     const ofLogin = write(mintedBy('jane', 'web-a', { deliverTo: 'shop/orders' }), 'Revoke', 'helper')
-    await revokeAmong([ofLogin], [...JANE, '--wait'])
+    await revokeAmong([ofLogin], JANE)
     expect(operations(ofLogin)).toEqual(['Revoke', 'Mint'])
     expect(
       (await revokeAmong([revokedMember()], [...JANE, '--wait', '--dry-run=server'])).requests,
@@ -353,7 +356,7 @@ describe('--everyone', () => {
       mintedBy('jane', 'web'),
     ]
     const items = [team(), ...others, member('jane', 'shop/same-name'), ...people]
-    const { code, live, stderr, requests } = await revokeAmong(items, ['--everyone', TEAM, '--wait'])
+    const { code, live, stderr, requests } = await revokeAmong(items, ['--everyone', TEAM])
     expect({ code, live }).toEqual({ code: 0, live: ['other', 'web', 'same-name'] })
     expect(stderr).toMatch(/\nRevoked 1000 passwords of the team orders.analysts in the namespace db.\n$/)
     // Three pages each to find them, to wait and to list again. The team's name would mean the caller's account.
@@ -463,107 +466,6 @@ test.each([
     [`--person=${person}`],
   )
   expect([live, stderr.includes('If that is the same person')]).toEqual([['b'], isSuspected])
-})
-
-describe('--wait', () => {
-  const setApplied = (item: Anything, status: string, message = 'its words') => {
-    item.status.conditions = [{ type: 'Applied', status, message }]
-  }
-
-  test('returns when all revocations are applied, and reports the state of the sessions', async () => {
-    const items = two()
-    items[0].status.keepsSessions = true
-    setApplied(items[1], 'False')
-    let lists = 0
-    const onList = () => {
-      lists += 1
-      if (lists === 4) setApplied(items[1], 'True', ENDED)
-      return lists === 3 ? statusOf(503, 'Unavailable', 'later') : undefined
-    }
-    const { code, stderr } = await revokeAmong(items, [...JANE, '--wait=1h'], { onList })
-    expect([code, lists]).toEqual([0, 5])
-    expect(stderr).toMatch(/^warning: db\/a: the user is locked, but its open sessions stay/)
-    expect(stderr).toContain(`\ndb/b: ${ENDED}.\n`)
-  })
-
-  test.each([
-    ['False', 8, 'the engine has not applied it yet: its words'],
-    ['Unknown', 9, 'mintonce cannot tell when the engine applies it: its words'],
-  ])('fails if Applied stays %s, and so does a second run', async (status, code, but) => {
-    const items = two()
-    setApplied(items[1], status)
-    const failure = { code, stderr: expect.stringContaining(`the revocation of db/b is stored, but ${but}`) }
-    expect(await revokeAmong(items, [...JANE, '--wait=1ms'])).toMatchObject(failure)
-    expect(await revokeAmong(items, [...JANE, '--wait=1ms'])).toMatchObject({ ...failure, stdout: '' })
-  })
-
-  /** Runs `change` just before the list with this number. */
-  const beforeList = (number: number, change: () => unknown) => {
-    let lists = 0
-    return () => void (++lists === number && change())
-  }
-
-  describe.each([[JANE], [['--everyone', TEAM]]])('%j revokes a password that arrives', (args) => {
-    const mintAgain = (items: Anything[]) => write(items[0], 'Mint', 'jane')
-    const addSlot = (items: Anything[]) => items.push(member('jane', 'slot'))
-
-    test.each([
-      ['during the wait, for the same account', 2, mintAgain],
-      ['during the wait, for a new account', 2, addSlot],
-      ['after the engine has applied the first revocation', 3, mintAgain],
-    ])('%s', async (_, list, mint) => {
-      const items = [member('jane', 'a')]
-      const onList = beforeList(list, () => mint(items))
-      const { code, live, stdout, stderr } = await revokeAmong(items, [...args, '--wait=1h'], { onList })
-      expect({ code, live }, stderr).toEqual({ code: 0, live: [] })
-      expect(stdout.match(/ revoked for jane/g)).toHaveLength(2)
-    })
-
-    test('late, and waits for that revocation too', async () => {
-      const items = [member('jane', 'a')]
-      const onList = beforeList(2, () => addSlot(items) && setApplied(items[1], 'False'))
-      expect(await revokeAmong(items, [...args, '--wait=1ms'], { onList })).toMatchObject({
-        code: 8,
-        live: [],
-        stderr: expect.stringContaining('the revocation of db/slot is stored, but the engine has not'),
-      })
-    })
-  })
-
-  test('leaves a password alone that somebody else mints meanwhile', async () => {
-    const item = mintedBy('jane', 'shared')
-    const onList = beforeList(2, () => write(item, 'Mint', 'bob'))
-    expect(await revokeAmong([item], [...JANE, '--wait=1h'], { onList })).toMatchObject({
-      code: 8,
-      live: ['shared'],
-      stderr: expect.stringContaining('bob has replaced it since'),
-    })
-  })
-
-  test('fails if the person mints again after every revocation', async () => {
-    const [item] = two()
-    const onList = () => void (item.status.password.origin === 'Revoked' && write(item, 'Mint', 'jane'))
-    expect(await revokeAmong([item], [...JANE, '--wait=1h'], { onList })).toMatchObject({
-      code: 8,
-      stderr: expect.stringMatching(
-        /^error: db\/a may still work: .*\n.*Remove the permission to mint from jane/,
-      ),
-    })
-  })
-
-  test.each([
-    ['fails once', 503, '1h', 3, 0],
-    ['fails until the time is over', 503, '1ms', Number.POSITIVE_INFINITY, 9],
-    ['is denied', 403, '1h', 3, 9],
-  ])('if the list after the wait %s', async (_, status, time, lastFailure, code) => {
-    let lists = 0
-    const onList = () => (++lists >= 3 && lists <= lastFailure ? statusOf(status, 'No', 'no') : undefined)
-    const ended = await revokeAmong(two(), [...JANE, `--wait=${time}`], { onList })
-    expect([ended.code, ended.stderr.includes('cannot tell whether a password was minted')]).toEqual([
-      code,
-      code !== 0,
-    ])
-  })
 })
 
 test.each([

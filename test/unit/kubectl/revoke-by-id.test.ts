@@ -53,12 +53,50 @@ test.each([[[]], [['--wait']]])(
   },
 )
 
-test('--wait fails if the change that replaced the password has failed', async () => {
+test('it fails if the change that replaced the password has failed', async () => {
   const failed = { status: 'False', reason: 'Failed', message: 'the server is read-only' }
-  const { code, stderr } = await revokeReplaced(() => laterRevocation(failed), '--wait')
+  const { code, stderr } = await revokeReplaced(() => laterRevocation(failed))
   expect([code, stderr]).toEqual([8, expect.stringMatching(/read-only.*may still work/s)])
 })
 
-test('without --wait, it needs no permission to read the Credential', async () => {
-  expect(await revokeReplaced(() => statusOf(403, 'Forbidden', 'no'))).toMatchObject({ code: 0, stderr: '' })
+test.each([
+  [[], 0, /^note: that change is stored, but .*no\n$/],
+  [['--wait=0'], 0, /^$/],
+  [['--wait'], 9, /^error: /],
+])('without permission to read the Credential, %j exits with %i', async (flags, code, stderr) => {
+  expect(await revokeReplaced(() => statusOf(403, 'Forbidden', 'no'), ...flags)).toMatchObject({
+    code,
+    stderr: expect.stringMatching(stderr),
+  })
+})
+
+/** The caller's account after these operations, oldest first. */
+function after(operations: readonly ('Mint' | 'Revoke')[], spec: object = {}, status: object = {}): Response {
+  const item = credential(TEAM, { team: TEAM, person: 'jane', ...spec })
+  for (const operation of operations) write(item, operation, 'jane')
+  Object.assign(item.status, status)
+  return Response.json({ apiVersion, kind: 'Credential', ...item })
+}
+
+test.each([
+  [['Mint', 'Mint'], {}, `kubectl revoke ${TEAM} -n db`],
+  [['Mint', 'Revoke', 'Mint', 'Mint'], {}, `kubectl revoke ${TEAM} -n db`],
+  [['Mint', 'Mint'], { slot: 1 }, `kubectl revoke ${TEAM} --id=id-3 -n db`],
+  [['Mint', 'Revoke', 'Mint'], {}, undefined],
+  [['Mint', 'Mint', 'Revoke'], {}, undefined],
+] as const)(
+  'after %j with %j, the command that terminates the session is %s',
+  async (operations, spec, command) => {
+    const { code, stderr } = await revokeReplaced(() => after(operations, spec))
+    const warning = expect.stringMatching(new RegExp(`may still have a session.*\n.*\n  ${command}\n$`))
+    expect([code, stderr]).toEqual([0, command ? warning : ''])
+  },
+)
+
+test('it exits with 9 beside an unlisted standby, even if the next job has taken the slot', async () => {
+  const read = () => after(['Mint', 'Revoke', 'Mint'], { slot: 1 }, { hasUnlistedReplicas: true })
+  expect(await revokeReplaced(read)).toMatchObject({
+    code: 9,
+    stderr: expect.stringContaining('spec.server.replicas'),
+  })
 })

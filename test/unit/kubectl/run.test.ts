@@ -51,6 +51,9 @@ async function runWith(respond: (request: Request) => Response | Promise<Respons
   return { code, stdout, stderr, requests, opened, warned }
 }
 
+/** A revocation that does not wait. */
+const STORE_REVOCATION: Script = { verb: 'revoke', args: [NAME, '--wait=0'] }
+
 const answer = () => Response.json(ISSUED, { status: 201 })
 
 const answerWith = (fields: object) => () =>
@@ -110,7 +113,7 @@ describe('exit codes', () => {
       "error: standard output is closed: the password would be lost. Nothing was sent\nSee 'kubectl mint --help'.\n",
     )
     expect((await runWith(answer, { unseen, args: [NAME, '--dry-run=server'] })).code).toBe(0)
-    expect((await runWith(answer, { unseen, verb: 'revoke' })).code).toBe(0)
+    expect((await runWith(answer, { unseen, ...STORE_REVOCATION })).code).toBe(0)
     expect(await runWith(answer, { unseen, args: [NAME, '--hold'] })).toMatchObject({ code: 2, requests: [] })
   })
 
@@ -215,7 +218,7 @@ describe('the request', () => {
 
 describe('--reason', () => {
   test.each(['mint', 'revoke'] as const)('is sent with a %s', async (verb) => {
-    const { requests } = await runWith(answer, { verb, args: [NAME, '--reason', 'INC-1 "é"'] })
+    const { requests } = await runWith(answer, { verb, args: [NAME, '--reason', 'INC-1 "é"', '--wait=0'] })
     expect(await requests[0]?.json()).toHaveProperty('spec.reason', 'INC-1 "é"')
   })
 
@@ -229,17 +232,6 @@ describe('--reason', () => {
       requests: [],
       stderr: expect.stringContaining(says),
     })
-  })
-
-  test.each([
-    [422, 'Invalid', 'is invalid: spec.reason: Required value', 'add --reason'],
-    [400, 'BadRequest', 'strict decoding error: unknown field "spec.reason"', 'The server is too old'],
-  ])('has a hint after a %i', async (code, reason, message, hint) => {
-    expect(await runWith(status(code, reason, message))).toMatchObject({
-      code: 1,
-      stderr: expect.stringContaining(hint),
-    })
-    expect((await runWith(status(code, reason, 'spec.force'))).stderr).not.toContain(hint)
   })
 
   test("has no hint that repeats the server's message", async () => {
@@ -275,7 +267,9 @@ describe('standard error', () => {
     expect((await runWith(answer, { args })).stderr).toBe('')
     const other = { args: [NAME, '--dry-run=server'], isTerminal: true }
     expect((await runWith(answer, other)).stderr).toBe('')
-    expect((await runWith(answer, { verb: 'revoke', isTerminal: true })).stderr).not.toContain('scroll-back')
+    expect((await runWith(answer, { ...STORE_REVOCATION, isTerminal: true })).stderr).not.toContain(
+      'scroll-back',
+    )
   })
 
   test('explains what happens next only with the default output', async () => {
@@ -283,7 +277,7 @@ describe('standard error', () => {
     expect((await runWith(answer, { args: [NAME, '-o', 'json'] })).stderr).toBe('')
   })
 
-  test.each([[[]], [['-o=json']], [['--wait=1ms']]])(
+  test.each([[['--wait=0']], [['-o=json', '--wait=0']], [['--wait=1ms']]])(
     'explains what survives a revocation with %j',
     async (flags) => {
       const { stdout, stderr } = await runWith(answerWith({ format: 'scram-sha-256' }), {
@@ -308,14 +302,15 @@ describe('standard error', () => {
     [{ format: 'bcrypt' }, ''],
     [{}, ''],
   ])('gives advice that fits the engine after a revocation with %j', async (fields, risk) => {
-    const { stderr } = await runWith(answerWith(fields), { verb: 'revoke' })
+    const { stderr } = await runWith(answerWith(fields), STORE_REVOCATION)
     expect(stderr).toContain(`\nRevoking a password does not terminate open sessions.${risk}\n`)
   })
 
   test('mentions the pooler after a revocation', async () => {
-    const { stderr } = await runWith(answerWith({ accountSet: 'orders', clientHost: 'pooler' }), {
-      verb: 'revoke',
-    })
+    const { stderr } = await runWith(
+      answerWith({ accountSet: 'orders', clientHost: 'pooler' }),
+      STORE_REVOCATION,
+    )
     expect(stderr).toMatch(/^The password stops working.*\nIf pooler is a connection pooler, restart it.*\n$/)
   })
 
@@ -323,18 +318,16 @@ describe('standard error', () => {
     const message = 'revoking it locks the application out until you run: mintonce rotate orders -n shop'
     const headers = { Warning: `299 - "${message}"` }
     const issued = { ...ISSUED, status: { ...ISSUED.status, notices: [{ reason: 'LoginLockout', message }] } }
-    const { stderr } = await runWith(() => Response.json(issued, { status: 201, headers }), {
-      verb: 'revoke',
-    })
+    const { stderr } = await runWith(() => Response.json(issued, { status: 201, headers }), STORE_REVOCATION)
     expect(stderr).toMatch(/^Warning: .*mintonce rotate orders -n shop\nThe password stops working/)
   })
 
   test('does not claim that logins will fail if the server has warned about the revocation', async () => {
     const headers = { Warning: '299 - "this revoke has no effect"' }
-    const warned = await runWith(() => Response.json(ISSUED, { status: 201, headers }), { verb: 'revoke' })
+    const warned = await runWith(() => Response.json(ISSUED, { status: 201, headers }), STORE_REVOCATION)
     expect(warned.stderr).toContain('Warning: this revoke has no effect')
     expect(warned.stderr).not.toContain('The password stops working')
-    expect((await runWith(answer, { verb: 'revoke' })).stderr).toContain('The password stops working')
+    expect((await runWith(answer, STORE_REVOCATION)).stderr).toContain('The password stops working')
   })
 
   test.each([403, 404])(

@@ -2,7 +2,6 @@ import { expect, test } from 'vitest'
 import { run } from '../../../src/kubectl/run.ts'
 import { waitUntilApplied } from '../../../src/kubectl/wait.ts'
 import type { Anything } from '../../support/kube.ts'
-import { ENDED, member, runAgainst, TEAM, team, write } from './fake-credentials.ts'
 
 const apiVersion = 'credentials.cozystack.io/v1alpha1'
 const metadata = { name: 'web', namespace: 'a' }
@@ -49,36 +48,6 @@ test.each([
   const missingRights = 'This user cannot read 1 table.'
   const [code, output] = await runWith(verb, ['--wait', 'web'], [credential('True', { missingRights })])
   expect([code, output.includes(`warning: ${missingRights}`)]).toEqual([0, warns])
-})
-
-test.each([true, false])(
-  'kubectl revoke --wait warns if the sessions stay open: %s',
-  async (keepsSessions) => {
-    const [code, output] = await runWith('revoke', ['--wait', 'web'], [credential('True', { keepsSessions })])
-    expect([code, output.includes('its open sessions stay')]).toEqual([0, keepsSessions])
-  },
-)
-
-test.each([
-  ['says what became of the sessions', write(member('jane', TEAM), 'Revoke', 'jane'), `${ENDED}.\n`],
-  ['has nothing to wait for if the member has no account', team(), ''],
-])('kubectl revoke TEAM --wait %s', async (_what, shown, stderr) => {
-  const { id } = shown.status.password
-  const status = {
-    username: 'jane',
-    issuedAt: 'now',
-    person: 'jane',
-    accountSet: 'orders',
-    id,
-    unchanged: !id,
-  }
-  const respond = ({ method }: Request) =>
-    Response.json(
-      method === 'GET'
-        ? { apiVersion, kind: 'Credential', ...shown }
-        : { apiVersion, kind: 'CredentialRequest', metadata: shown.metadata, status },
-    )
-  expect(await runAgainst(respond, 'revoke', [TEAM, '--wait'])).toMatchObject({ code: 0, stderr })
 })
 
 /** Returns the exit code and the output. `reads` are the answers after the change. */

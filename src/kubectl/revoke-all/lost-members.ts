@@ -1,0 +1,78 @@
+/**
+ * Accounts for the *lost* members of teams, whose Secret was deleted. No Credential shows their password, so nothing can
+ * revoke it by name, and it works until the operator has locked their user.
+ */
+import type { Credential } from '../../client/client.ts'
+import { sleep } from '../../core/time-limit.ts'
+import type { Subject } from '../command-line.ts'
+import { EXIT } from '../exit-codes.ts'
+import { judgeSurvivors } from '../outcome.ts'
+import { ASK_DOCTOR, isUnapplied } from '../wait.ts'
+import type { Verdict } from './confirm.ts'
+import { type Context, LIST_TIMEOUT_MS } from './context.ts'
+import { fullName } from './messages.ts'
+import { RETRY_PAUSE_MS } from './rounds.ts'
+
+interface Team {
+  readonly credential: Credential
+  /** The number of member accounts that still have a Secret. */
+  readonly members: number
+  /** Whether `--everyone` names this team. */
+  readonly isNamed: boolean
+}
+
+/**
+ * Waits for the operator to lock the lost members, and reports those that are left. `until` is the end of the wait.
+ * Without it, they only cause a warning.
+ */
+export async function checkLostMembers(
+  first: readonly Credential[],
+  until: number | undefined,
+  { search, list, say }: Context,
+): Promise<Pick<Verdict, 'exits' | 'hasWarned'>> {
+  let teams = findTeams(first, search.subject)
+  while (until && performance.now() < until && teams.some(mayHaveLostMember)) {
+    await sleep(Math.min(RETRY_PAUSE_MS, until - performance.now()))
+    const listed = await list(LIST_TIMEOUT_MS)
+    if (listed.ok) teams = findTeams(listed.value, search.subject)
+  }
+  const doubts = teams.flatMap((team) => {
+    if (mayHaveLostMember(team)) return describeLostMember(team, until !== undefined)
+    // The revocation of any member would report the same.
+    const { credential, members, isNamed } = team
+    return (
+      (until && isNamed && members === 0 && judgeSurvivors(credential.status, `${fullName(credential)}: `)) ||
+      []
+    )
+  })
+  for (const line of doubts.flatMap(({ lines }) => lines)) say(line)
+  return { exits: until ? doubts.map(({ code }) => code) : [], hasWarned: doubts.length > 0 }
+}
+
+/** Returns the teams that the subject may have a lost member in. Nothing names that member, so for a person, all count. */
+function findTeams(listed: readonly Credential[], subject: Subject): Team[] {
+  const isTeam = ({ metadata, spec }: Credential) => spec.team === metadata.name
+  const byTeam = Map.groupBy(
+    listed.filter((each) => !isTeam(each)),
+    ({ metadata, spec }) => `${metadata.namespace}/${spec.team}`,
+  )
+  const isNamed = 'team' in subject
+  return listed
+    .filter((each) => isTeam(each) && (!isNamed || each.spec.team === subject.team))
+    .map((credential) => ({ credential, members: byTeam.get(fullName(credential))?.length ?? 0, isNamed }))
+}
+
+function mayHaveLostMember({ credential, members, isNamed }: Team): boolean {
+  const { reportedMembers, mayHaveLostMembers = false } = credential.status
+  if (reportedMembers !== undefined) return mayHaveLostMembers || reportedMembers > members
+  // Without a report on the team, as after its AccountSet was deleted, an empty list proves nothing.
+  return isNamed && members === 0 && isUnapplied(credential)
+}
+
+const describeLostMember = ({ credential }: Team, isError: boolean) => ({
+  code: EXIT.notApplied,
+  lines: [
+    `${isError ? 'error' : 'warning'}: a password in the team ${fullName(credential)} may still work. A member's Secret may have been deleted, and the operator has not confirmed that their user is locked`,
+    ASK_DOCTOR,
+  ],
+})
