@@ -2,7 +2,7 @@
 import { describe, expect, test } from 'vitest'
 import { newPassword } from '../../support/databases/server.ts'
 import { superuserOf } from './access-kit.ts'
-import { isAlive, type Kit } from './kit.ts'
+import { isAlive, type Kit, OWNER, poolWith } from './kit.ts'
 import { createSet, outsideChanges, printedSql } from './whole-reconciliation.ts'
 
 export function testRepairs(kit: Kit): void {
@@ -138,6 +138,54 @@ function testRenames(kit: Kit): void {
     jane.revoke()
     await set.reconcile()
     expect([jane.isApplied(), await jane.works(newName)]).toEqual([true, false])
+  })
+
+  test('locks a renamed team member who has minted again since their revocation', async () => {
+    const set = await createSet(kit)
+    const [jane, newName] = [await set.mintPerson('jane'), `${set.name}_new`]
+    await kit.asAdmin(rename(jane.username, newName))
+    jane.revoke()
+    jane.mint(await kit.verifierOf(newPassword()))
+    await set.reconcile()
+    expect([jane.isApplied(), await jane.works(newName)]).toEqual([true, false])
+  })
+
+  test.for(kit.isPostgresql ? ['app'] : ['app', 'app-a'])(
+    'locks the renamed user of %s before reporting a revocation that the watch had not delivered',
+    async (account) => {
+      const set = await createSet(kit, { account: account === 'app' ? {} : { dualPassword: true } })
+      const [credentials, newName] = [await set.mint(account), `${set.name}_new`]
+      await kit.asAdmin(rename(set.username, newName))
+      const session = await credentials.connect(newName)
+      const outdated = set.watched()
+      set.storeRevoke(account)
+      const secretVersion = set.secret(account).metadata.resourceVersion
+
+      // The sweep rereads the Secret before it creates the missing user.
+      await set.reconcile(outdated)
+      expect(set.user(account)).toMatchObject({ state: 'Pending', secretVersion })
+      await set.reconcile()
+      expect(set.user(account)).toMatchObject({ state: 'Applied', secretVersion })
+      expect([await credentials.works(newName), await isAlive(session)]).toEqual([false, false])
+    },
+  )
+
+  test('finds a user that is renamed after the sweep has first read it', async () => {
+    const user = kit.account({ username: 'renamed_late' })
+    await user.live()
+    user.revoke()
+    let renaming: Promise<unknown> | undefined
+    const pool = poolWith(({ tryMutex }) => ({
+      async tryMutex(name) {
+        renaming ??= kit.asAdmin(rename('renamed_late', 'renamed_late_new'))
+        await renaming
+        return tryMutex(name)
+      },
+    }))
+    const answer = await kit.open({}, { pool }).converge(OWNER, [user.desired()], [], { searchScope: 'all' })
+    expect(answer).toMatchObject({
+      openUsers: expect.arrayContaining([expect.objectContaining({ username: 'renamed_late_new' })]),
+    })
   })
 }
 

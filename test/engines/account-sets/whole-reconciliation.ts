@@ -76,6 +76,7 @@ export async function createSet(kit: Kit, { account, endpoint, name = `aa${++set
     mint,
     /** Changes only the Secret. */
     storeMint: world.mint,
+    storeRevoke: world.revoke,
     mintPerson,
     takeRepairs,
     resync,

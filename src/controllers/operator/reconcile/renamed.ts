@@ -4,8 +4,8 @@
  */
 import { SECRET_SUFFIX } from '../../../credentials/naming.ts'
 import { readRecord } from '../../../credentials/secret/record.ts'
-import { type Identity, indexByUser } from '../../../databases/desired-user.ts'
-import type { OpenUser, UserResult } from '../../../databases/results.ts'
+import { type Identity, indexByUser, lastRevokeOf } from '../../../databases/desired-user.ts'
+import type { Converged, OpenUser, UserResult } from '../../../databases/results.ts'
 import type { OperatorCluster } from '../kubernetes/cluster.ts'
 import { isInUse, type Served, type StatusByCredential } from './desired-state.ts'
 
@@ -34,9 +34,8 @@ export function findRevokingAccounts(
     const { password } = secret
     const before = lastStatus.get(credential)
     const isLeaving = is === 'removed' && !isInUse(secret, lastStatus)
-    // `lastRevokeId` means that a revocation preceded the live password. The database may not have seen it yet.
-    const hasRevoke =
-      password.is === 'revoked' || (password.is === 'live' && password.lastRevokeId !== undefined)
+    // A revocation may have preceded a live password, and the database may not have seen it yet.
+    const hasRevoke = lastRevokeOf(password) !== undefined
     const isApplied = before?.state === 'Applied' && before.secretVersion === secret.version
     if (!isLeaving && (isApplied || !hasRevoke)) return []
 
@@ -58,8 +57,8 @@ export function findRevokingAccounts(
       ]
     }
     let ids: ReturnType<typeof readRevokedIds> | undefined
-    async function hasHeld({ passwordId, passwordIds = [] }: OpenUser): Promise<boolean> {
-      const held = passwordId === undefined ? passwordIds : [passwordId]
+    async function hasHeld(user: OpenUser): Promise<boolean> {
+      const held = listPasswordIds(user)
       if (held.length === 0) return false
       ids ??= readRevokedIds()
       return (await ids).some((id) => id !== undefined && held.includes(id))
@@ -67,6 +66,32 @@ export function findRevokingAccounts(
     return { username, hasHeld }
   })
 }
+
+/**
+ * Keeps a user `Pending` if the sweep has applied a newer Secret than `findRevokingAccounts` has seen, while some unlisted
+ * user has a minted password. That Secret may revoke this password, and once it is reported as applied, no reconciliation
+ * would look for a renamed user. Team members wait in any case (see `toMemberResult`).
+ */
+export function withUnseenSecrets(
+  answer: Converged,
+  served: readonly Served[],
+  isListed: (username: string) => boolean,
+): Converged {
+  const mayBeRenamed = (user: OpenUser) => !isListed(user.username) && listPasswordIds(user).length > 0
+  if (!answer.openUsers?.some(mayBeRenamed)) return answer
+  const accountsOf = Map.groupBy(served, ({ username }) => username)
+  const results = answer.results.map((result): UserResult => {
+    const isUnseen = ({ credential, secret }: Served) =>
+      (result.accounts?.get(credential) ?? result).secretVersion !== secret.version
+    const mustWait =
+      result.state === 'Applied' && !result.identity && accountsOf.get(result.username)?.some(isUnseen)
+    return mustWait ? { ...result, state: 'Pending', message: 'Its Secret has just changed.' } : result
+  })
+  return { ...answer, results }
+}
+
+const listPasswordIds = ({ passwordId, passwordIds = [] }: OpenUser): readonly string[] =>
+  passwordId === undefined ? passwordIds : [passwordId]
 
 export const toRevokingPerson = (username: string, identity: Identity): Revoking => ({
   username,

@@ -7,7 +7,12 @@ import { tidy } from '../../../../core/text.ts'
 import { SECRET_SUFFIX } from '../../../../credentials/naming.ts'
 import { teamCredential } from '../../../../credentials/team/names.ts'
 import type { Database } from '../../../../databases/database.ts'
-import { type DesiredTeam, type DesiredUser, indexByUser } from '../../../../databases/desired-user.ts'
+import {
+  type DesiredTeam,
+  type DesiredUser,
+  indexByUser,
+  lastRevokeOf,
+} from '../../../../databases/desired-user.ts'
 import type { Converged, TeamResult, UserResult } from '../../../../databases/results.ts'
 import { CallError } from '../../../../k8s/client/call-error.ts'
 import type { AccountSet, TeamStatus } from '../../../../k8s/crds/account-set.ts'
@@ -61,7 +66,7 @@ export interface TeamWork {
   readonly people: readonly DesiredUser[]
   /** Whether somebody may be waiting for a member's password to be applied or revoked. */
   readonly isAwaited: boolean
-  /** The members in this batch whose Secret is revoked and not applied yet. */
+  /** The members in this batch whose Secret has a revocation and is not applied yet. */
   readonly revoking: readonly Revoking[]
   /** The usernames of all members, including those outside this batch. */
   readonly getUsernames: () => ReadonlySet<string>
@@ -126,7 +131,8 @@ export async function beginTeams(
     people: turns.flatMap(({ desired }) => desired ?? []),
     isAwaited: awaited.length > 0,
     revoking: turns.flatMap(({ member: { user, secret, lastResult } }) => {
-      const isRevoking = secret?.password.is === 'revoked' && lastResult?.state !== 'Applied'
+      const isRevoking =
+        secret && lastRevokeOf(secret.password) !== undefined && lastResult?.state !== 'Applied'
       return user && isRevoking ? toRevokingPerson(user.username, user.identity) : []
     }),
     getUsernames() {
