@@ -7,12 +7,12 @@ import { TRY_LOCK, UNLOCK } from '../../src/databases/postgresql/advisory-locks.
 import { type ClientOptions, openClient, type Query } from '../../src/databases/postgresql/client.ts'
 import { sessionCalls } from '../../src/databases/postgresql/sessions.ts'
 import { LOOK_ALIKES } from '../support/databases/look-alikes.ts'
-import { iniIgnoringOptions, startPgbouncer } from '../support/databases/pgbouncer.ts'
 import { startPostgresql } from '../support/databases/postgresql.ts'
 import { type DatabaseServer, type Login, newPassword, runOnce } from '../support/databases/server.ts'
 import { allowedOf, createShop, superuserOf } from './account-sets/access-kit.ts'
 import { createKit, isAlive } from './account-sets/kit.ts'
 import { createPlace } from './rotate-admin/place.ts'
+import { POOL_SIZE, startRotatingPooler } from './rotating-pooler.ts'
 
 let server: DatabaseServer
 let lookupUser: Login
@@ -26,8 +26,6 @@ beforeAll(async () => {
 })
 afterAll(() => server?.stop())
 
-const POOL_SIZE = 6
-
 /** What a client could have left in its session. PgBouncer sets the application's name for each client. */
 const SESSION_STATE = `
   SELECT current_user, (SELECT pg_catalog.count(*) FROM pg_catalog.pg_prepared_statements) AS statements,
@@ -36,19 +34,8 @@ const SESSION_STATE = `
 
 const listLocks = () => asAdmin("SELECT pid FROM pg_locks WHERE locktype = 'advisory'")
 
-/** The pooler rotates through its sessions, and never resets one. */
 async function startPooler(lines: readonly string[]) {
-  const ini = iniIgnoringOptions(server, [
-    `auth_user = ${lookupUser.username}`,
-    'auth_dbname = template1',
-    `default_pool_size = ${POOL_SIZE}`,
-    'server_round_robin = 1',
-    'server_reset_query =',
-    'max_prepared_statements = 0',
-    ...lines,
-  ])
-  const { port, stop } = await startPgbouncer(server, { users: [lookupUser], ini })
-  onTestFinished(stop)
+  const port = await startRotatingPooler(server, lookupUser, lines)
 
   /**
    * Occupies every session of a pool at once, as the pooler's other clients. That also fills the pool. Statement mode allows
@@ -274,8 +261,31 @@ describe.each([
     test('stops if a commit fails, because the pooler may then give it another session', async () => {
       const { open } = await setUp(() => 'CREATE TABLE t (a INT UNIQUE DEFERRABLE INITIALLY DEFERRED)')
       const { query } = await open()
+      await query(TRY_LOCK, [1, 1])
       await expect(query('INSERT INTO public.t VALUES (1), (1)')).rejects.toThrow('duplicate key')
       await expect(query('SELECT 1')).rejects.toThrow()
+      await asAdmin("SELECT pg_terminate_backend(pid, 10000) FROM pg_locks WHERE locktype = 'advisory'")
+    })
+
+    /** Replaces a function of this database, so that a cancellation arrives at the worst moment. */
+    const toCancel = (name: string, before = '') => `
+      ALTER FUNCTION pg_catalog.${name}(int, int) RENAME TO original;
+      CREATE FUNCTION pg_catalog.${name}(int, int) RETURNS boolean LANGUAGE plpgsql
+        AS 'BEGIN ${before} PERFORM pg_cancel_backend(pg_backend_pid()), pg_sleep(10); END'`
+
+    test('leaves no advisory lock behind if the statement that took it is canceled', async () => {
+      const { open } = await setUp(() => toCancel('pg_try_advisory_lock', 'PERFORM original($1, $2);'))
+      const { query } = await open()
+      await expect(query(TRY_LOCK, [1, 1])).rejects.toThrow('canceling statement')
+      await expect.poll(listLocks, { timeout: 10_000 }).toEqual([])
+    })
+
+    test('leaves no advisory lock behind if the statement that should release it is canceled', async () => {
+      const { open } = await setUp(() => toCancel('pg_advisory_unlock'))
+      const { query } = await open()
+      await query(TRY_LOCK, [1, 1])
+      await expect(query(UNLOCK, [1, 1])).rejects.toThrow('canceling statement')
+      await expect.poll(listLocks, { timeout: 10_000 }).toEqual([])
     })
   })
 
@@ -327,19 +337,6 @@ describe.each([
     expect(await readAdminSessions()).toEqual(before)
   })
 })
-
-test.each(['transaction', 'statement'])(
-  'in %s mode, one session is enough for a revocation',
-  async (mode) => {
-    const { port } = await startPooler([`pool_mode = ${mode}`, 'max_user_connections = 1'])
-    const user = kit.account({}, kit.open({ ...(await superuserOf(kit)), port }))
-    const password = await user.live()
-    const session = await user.connect(password)
-    user.revoke()
-    await user.apply()
-    expect([await user.admits(password), await isAlive(session)]).toEqual([false, false])
-  },
-)
 
 test('in statement mode, a revocation does not wait for a mutex that was left in a session', async () => {
   const { port } = await startPooler(['pool_mode = statement'])

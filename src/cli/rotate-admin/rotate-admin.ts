@@ -13,6 +13,7 @@
 import { ExplainedError } from '../../core/message.ts'
 import { visible } from '../../core/text.ts'
 import { generatePassword } from '../../credentials/password.ts'
+import { readText } from '../../databases/admin-secret/decode.ts'
 import { nextKeyOf } from '../../databases/admin-secret/rotation.ts'
 import { IDLE_SECONDS } from '../../databases/driver.ts'
 import type { HostAndPort } from '../../databases/endpoint.ts'
@@ -135,7 +136,13 @@ async function rotate(services: RotateAdminServices, target: Target, locked: Loc
       password,
       replicas: followers.flatMap(({ replicas }) => replicas),
     })
-    await cluster.updateSecret(withNextPromoted(server, stored, accepted, now()), stored)
+    await cluster
+      .updateSecret(withNextPromoted(server, stored, accepted, now()), stored)
+      .catch(async (error: unknown) => {
+        // Behind a pooler, another run may have finished this rotation: see `changePassword`.
+        const isPromoted = isConflict(error) && readText(await target.readSecret(), key) === password
+        if (!isPromoted) throw error
+      })
   } catch (error) {
     if (!(error instanceof ExplainedError)) throw error
     const cause = isConflict(error) ? `${secretName} was changed during the rotation` : error.message
@@ -164,6 +171,8 @@ async function changePassword(
   const { engine, username } = endpoint
   const format = formats.get(SERVERS[engine].format) as Format
   await session.setVerifier(await format.derive({ username, password }, services))
+  // Until `next` is promoted, any other run can only set the same password, so the lock is no longer essential.
+  if (session.locksReserveConnection) session.close()
 
   const newSession = await services.openSession({ ...endpoint, password }, host)
   newSession.close()

@@ -2,16 +2,17 @@
  * Sends queries through a pooler that has dropped the session's settings. In transaction mode, each transaction may run in
  * another session of the server, which other clients use too. Nothing may therefore remain in a session:
  *
- * - Each query runs in its own transaction, which first applies the settings locally.
+ * - Each query runs in its own transaction, which first applies the settings locally. The whole transaction takes one round
+ *   trip, so a client that vanishes never leaves a write uncommitted.
  * - No statement is prepared under a name.
- * - While the client holds an advisory lock, it begins the next transaction together with each commit. The pooler then
- *   reserves the session for this client, and closes it if the client disconnects, which releases the lock.
+ * - While the client holds an advisory lock, each commit also begins the next transaction. The pooler then reserves the
+ *   session for this client, and closes it if the client disconnects, which releases the lock.
  *
  * Statement mode allows no BEGIN: see `statement-mode.ts`.
  */
 import type { Client, QueryResult } from 'pg'
 import { TRY_LOCK, UNLOCK } from './advisory-locks.ts'
-import type { Statement } from './pipeline.ts'
+import { type Statement, sendBetween } from './pipeline.ts'
 
 /** Resolves to several results if the text has several statements. */
 export type Send = (statement: Statement) => Promise<QueryResult | QueryResult[]>
@@ -32,42 +33,53 @@ export function oneAtATime(send: Send): Send {
 
 /** `setUp` are the first statements of each transaction. `close` closes the client. */
 export function sendBehindPooler(client: Client, close: () => void, setUp: readonly string[]): Send {
-  const begin = ['BEGIN', ...setUp].join('; ')
-  let heldLocks = 0
+  /** The key of each advisory lock that the session holds. */
+  let locks: readonly string[] = []
   /** Whether the caller has sent BEGIN, and so decides when the transaction ends. */
   let isCallersTransaction = false
 
-  /** Begins or ends a transaction. A failure closes the client, which may have lost its settings or its locks. */
-  async function control(sql: string): Promise<void> {
-    try {
-      await client.query(sql)
-    } catch (error) {
+  /**
+   * The statements that end a transaction, and begin the next one if there are locks. A separate BEGIN could be canceled,
+   * and the session would then return to the pool with its locks.
+   */
+  const toEnd = (command: 'COMMIT' | 'ROLLBACK', held = locks): readonly string[] =>
+    held.length > 0 ? [`${command} AND CHAIN`, ...setUp] : [command]
+
+  /** A failure closes the client, which may have lost its session. */
+  async function rollBack(): Promise<void> {
+    await client.query(toEnd('ROLLBACK').join('; ')).catch(close)
+  }
+
+  /** Takes or releases a lock. The transaction ends as if that will succeed. */
+  async function changeLocks(begin: readonly string[], statement: Statement): ReturnType<Send> {
+    const key = statement.values.join()
+    const index = locks.indexOf(key)
+    const expected = statement.text === TRY_LOCK ? [...locks, key] : locks.filter((_, each) => each !== index)
+    const results = await sendBetween(client, begin, statement, toEnd('COMMIT', expected)).catch((error) => {
+      // The statement may have taken effect. Only closing the session is certain to leave no lock in it.
       close()
       throw error
-    }
-  }
-
-  async function end(command: 'COMMIT' | 'ROLLBACK'): Promise<void> {
-    if (!isCallersTransaction) await control(heldLocks > 0 ? `${command}; ${begin}` : command)
-  }
-
-  async function runInTransaction({ text, values }: Statement): ReturnType<Send> {
-    if (client.getTransactionStatus() === 'I') {
-      if (CREATES_DATABASE.test(text)) return client.query(text)
-      isCallersTransaction = false
-      await control(begin)
-    }
-    // Within a transaction, BEGIN only applies its modes, such as READ ONLY.
-    isCallersTransaction ||= BEGINS_TRANSACTION.test(text)
-    const result = await client.query(text, values).catch(async (error: unknown) => {
-      // If the connection is lost, the first error has the cause.
-      await end('ROLLBACK').catch(() => undefined)
-      throw error
     })
-    if (text === TRY_LOCK) heldLocks += result.rows.length
-    if (text === UNLOCK) heldLocks -= result.rows.length
-    await end('COMMIT')
-    return result
+    if (statement.text === UNLOCK || results.some(({ rows }) => rows.length > 0)) locks = expected
+    else if (locks.length === 0) await rollBack()
+    return results
+  }
+
+  async function runInTransaction(statement: Statement): ReturnType<Send> {
+    const { text } = statement
+    const isIdle = client.getTransactionStatus() === 'I'
+    if (isIdle && CREATES_DATABASE.test(text)) return client.query(text)
+    const begin = isIdle ? ['BEGIN', ...setUp] : []
+    // Within a transaction, BEGIN only applies its modes, such as READ ONLY.
+    isCallersTransaction = (isCallersTransaction && !isIdle) || BEGINS_TRANSACTION.test(text)
+    if (isCallersTransaction) return sendBetween(client, begin, statement, [])
+    if (text === TRY_LOCK || text === UNLOCK) return changeLocks(begin, statement)
+    try {
+      return await sendBetween(client, begin, statement, toEnd('COMMIT'))
+    } catch (error) {
+      await rollBack()
+      throw error
+    }
   }
 
   return oneAtATime(runInTransaction)

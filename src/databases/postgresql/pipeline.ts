@@ -12,7 +12,7 @@ interface Driver {
 }
 
 /**
- * Resolves to the result of each of two or more statements. They precede a single Sync message, so they share a transaction
+ * Resolves to the result of each statement. They precede a single Sync message, so they share a transaction
  * and a pooler's session, and the server skips those that follow an error.
  */
 export async function sendTogether(
@@ -41,4 +41,22 @@ export async function sendTogether(
     }
     client.query(query)
   })
+}
+
+/**
+ * Sends a query in one round trip with the single statements `before` and `after`, and resolves to the query's own results.
+ * The server skips everything that follows an error.
+ */
+export async function sendBetween(
+  client: Client,
+  before: readonly string[],
+  { text, values }: Statement,
+  after: readonly string[],
+): Promise<QueryResult[]> {
+  // A text with parameters must be a single statement. Any other may consist of several, and may end in a comment.
+  const results =
+    values.length > 0
+      ? await sendTogether(client, [...before, { text, values }, ...after])
+      : [await client.query([...before, text, ...after].join('\n;'))].flat()
+  return results.slice(before.length, results.length - after.length)
 }

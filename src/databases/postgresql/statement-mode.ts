@@ -4,7 +4,7 @@
  */
 import type { Client } from 'pg'
 import { CREATES_DATABASE, oneAtATime, type Send } from './behind-pooler.ts'
-import { sendTogether } from './pipeline.ts'
+import { sendBetween } from './pipeline.ts'
 
 /** Resolves if the client may keep a transaction open. Otherwise, the pooler disconnects it: see `isStatementModeError`. */
 export async function tryTransaction(client: Client): Promise<void> {
@@ -17,10 +17,8 @@ export const isStatementModeError = (error: unknown): boolean =>
 
 /** `setUp` are the first statements of each transaction. */
 export const sendInStatementMode = (client: Client, setUp: readonly string[]): Send =>
-  oneAtATime(({ text, values }) => {
-    if (CREATES_DATABASE.test(text)) return client.query(text)
-    // A text with parameters must be a single statement, but any other may consist of several.
-    return values.length > 0
-      ? sendTogether(client, [...setUp, { text, values }])
-      : client.query([...setUp, text].join('; '))
-  })
+  oneAtATime((statement) =>
+    CREATES_DATABASE.test(statement.text)
+      ? client.query(statement.text)
+      : sendBetween(client, setUp, statement, []),
+  )

@@ -1,5 +1,5 @@
 /** Finds the functions that could set a user's password after it has been revoked. */
-import type { StoredCode } from '../connection.ts'
+import type { MakeRoom, StoredCode } from '../connection.ts'
 import { Outage } from '../errors.ts'
 import { identifier, type Query, type QueryIn } from './client.ts'
 import { printSql } from './printed-sql.ts'
@@ -24,9 +24,20 @@ export async function findStoredCode(
   query: Query,
   username: string,
   queryIn: QueryIn,
+  makeRoom: MakeRoom,
+): Promise<readonly StoredCode[]> {
+  const rows = await query<{ database: string }>(DATABASES_WITH_FUNCTIONS, [username])
+  const databases = rows.map(({ database }) => database)
+  return databases.length > 0 ? makeRoom(() => findDefinerFunctions(queryIn, username, databases)) : []
+}
+
+async function findDefinerFunctions(
+  queryIn: QueryIn,
+  username: string,
+  databases: readonly string[],
 ): Promise<readonly StoredCode[]> {
   const found: StoredCode[] = []
-  for (const { database } of await query<{ database: string }>(DATABASES_WITH_FUNCTIONS, [username])) {
+  for (const database of databases) {
     const place = `in the database ${identifier(database)}`
     try {
       for (const { name } of await queryIn<{ name: string }>(database, DEFINER_FUNCTIONS, [username])) {

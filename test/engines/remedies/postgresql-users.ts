@@ -64,7 +64,7 @@ export const USER_REMEDIES: readonly Remedy[] = [
   },
   {
     title: 'a function of a revoked user could set its password',
-    printedBy: 'postgresql/stored-code.ts findStoredCode',
+    printedBy: 'postgresql/stored-code.ts findDefinerFunctions',
     says: 'could set its password again',
     async cause({ owner }) {
       await owner.query('SET ROLE NONE; CREATE FUNCTION "a;b"() RETURNS int SECURITY DEFINER RETURN 1')

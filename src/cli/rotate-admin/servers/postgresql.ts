@@ -38,7 +38,7 @@ async function tryLock(query: Query, username: string): Promise<string | undefin
 }
 
 export const openPostgresqlSession: OpenSession = async (endpoint, host) => {
-  const { query, canHoldLocks, firstRows, close } = await openClient(endpoint, host, {
+  const { query, canHoldLocks, locksReserveConnection, firstRows, close } = await openClient(endpoint, host, {
     firstQuery: READ_ADMIN_USER,
   })
   // A pooler may log in under another name than `endpoint.username`.
@@ -49,6 +49,7 @@ export const openPostgresqlSession: OpenSession = async (endpoint, host) => {
       return { isSuperuser: (await query(IS_SUPERUSER)).length > 0, warnings: [] }
     },
     tryLock: async () => (canHoldLocks ? tryLock(query, endpoint.username) : undefined),
+    locksReserveConnection,
     async setVerifier(verifier) {
       await query(`ALTER ROLE ${identifier(name)} PASSWORD ${literal(verifier)}`, [], verifier)
     },

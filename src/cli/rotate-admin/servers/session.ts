@@ -22,6 +22,8 @@ export interface Session {
    * description of the holder.
    */
   readonly tryLock: () => Promise<string | undefined>
+  /** Behind a pooler: the lock reserves a server connection, for which any other session may have to wait. */
+  readonly locksReserveConnection?: boolean | undefined
   readonly setVerifier: (verifier: string) => Promise<void>
   readonly close: () => void
 }

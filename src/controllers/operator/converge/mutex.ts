@@ -10,11 +10,18 @@ import { waitUntil } from './waits.ts'
  */
 export const ABANDONED_SECONDS = 15
 
-/**
- * Work on one user. `hasMutex` is false if the mutex could not be taken, because someone else holds it or the server has no
- * named locks. Another operator may then change the user at the same time.
- */
-type Work<T> = (hasMutex: boolean) => Promise<T>
+/** A user's mutex, as the work on that user sees it. */
+export interface Mutex {
+  /**
+   * False if the mutex could not be taken, because someone else holds it or the server has no named locks. Another operator
+   * may then change the user at the same time.
+   */
+  readonly isHeld: boolean
+  /** Releases the mutex, runs `work`, and takes the mutex again. Another operator may have changed the user by then. */
+  readonly without: <T>(work: () => Promise<T>) => Promise<T>
+}
+
+type Work<T> = (mutex: Mutex) => Promise<T>
 
 /**
  * Runs `work` under the user's mutex. Waits for another operator, terminates an abandoned holder, and throws a `Rejection`
@@ -22,6 +29,16 @@ type Work<T> = (hasMutex: boolean) => Promise<T>
  * could otherwise take the named lock to delay its own revocation.
  */
 export async function withMutex<T>(sweep: Sweep, username: string, work: Work<T>): Promise<T> {
+  // A name in `server.replicas` may lead to the primary's pooler, which only a connection to it can reveal.
+  if (sweep.primary.locksReserveConnection) await sweep.replicas()
+  return runAndRelease(sweep.primary, username, () => waitForMutex(sweep, username), work)
+}
+
+/** Runs `work` immediately: under the user's mutex if that is free, and otherwise without it. */
+export const withMutexIfFree = <T>(connection: Connection, username: string, work: Work<T>): Promise<T> =>
+  runAndRelease(connection, username, () => connection.tryMutex(username), work)
+
+async function waitForMutex(sweep: Sweep, username: string): Promise<MutexAnswer> {
   const connection = sweep.primary
   let answer: MutexAnswer = { is: 'held' }
   const isFree = await waitUntil(async () => {
@@ -38,30 +55,37 @@ export async function withMutex<T>(sweep: Sweep, username: string, work: Work<T>
   })
   if (!isFree)
     throw new Rejection('Pending', 'Another operator is changing this user. This one will try again.')
-  return runAndRelease(connection, username, answer, work)
-}
-
-/** Runs `work` immediately: under the user's mutex if that is free, and otherwise without it. */
-export async function withMutexIfFree<T>(
-  connection: Connection,
-  username: string,
-  work: Work<T>,
-): Promise<T> {
-  return runAndRelease(connection, username, await connection.tryMutex(username), work)
+  return answer
 }
 
 async function runAndRelease<T>(
   connection: Connection,
   username: string,
-  answer: MutexAnswer,
+  tryToTake: () => Promise<MutexAnswer>,
   work: Work<T>,
-) {
-  if (answer.is !== 'taken') return work(false)
+): Promise<T> {
+  const mutex = { isHeld: false, without }
+  async function take(): Promise<void> {
+    mutex.isHeld = (await tryToTake()).is === 'taken'
+  }
+  async function release(): Promise<void> {
+    if (!mutex.isHeld) return
+    mutex.isHeld = false
+    await connection.releaseMutex(username)
+  }
+  async function without<Result>(aside: () => Promise<Result>): Promise<Result> {
+    await release()
+    const result = await aside()
+    await take()
+    return result
+  }
+
+  await take()
   // After any other error the connection is closed, which releases the lock.
-  const result = await work(true).catch(async (error: unknown) => {
-    if (error instanceof Rejection) await connection.releaseMutex(username)
+  const result = await work(mutex).catch(async (error: unknown) => {
+    if (error instanceof Rejection) await release()
     throw error
   })
-  await connection.releaseMutex(username)
+  await release()
   return result
 }

@@ -1,20 +1,40 @@
 /** The rest of a revocation, once the user is locked: remove the password, terminate the sessions, update the marker. */
 
+import { isDeepStrictEqual } from 'node:util'
 import { withOthers } from '../../../core/lists.ts'
+import type { MakeRoom } from '../../../databases/connection.ts'
 import { Rejection, rejectionOf } from '../../../databases/errors.ts'
 import type { OwnershipMarker } from '../../../databases/ownership-marker.ts'
 import { createCheckpoint } from './checkpoint.ts'
 import type { Sweep } from './context.ts'
 import { changeDespiteSessions } from './lock.ts'
+import type { Mutex } from './mutex.ts'
 import type { Finish } from './plan-types.ts'
 import { type Replica, terminateAllSessions } from './sessions.ts'
+
+/** The user has changed while its mutex was released, so the plan is outdated. */
+class Overtaken extends Error {}
 
 /**
  * Runs a `Finish` step on a user that must already be locked. Until it has succeeded, the revocation is unfinished and no
  * password unlocks the user. Throws a `Rejection` if the password or a session remains, if a replica is neither checked nor
- * safe to skip, or if stored code could set the password again (but see `acceptsStoredCode`).
+ * safe to skip, or if stored code could set the password again (but see `acceptsStoredCode`). It returns early if
+ * another operator takes over (see `createMakeRoom`), so the caller must read the user and plan again.
  */
-export async function finishRevoke(sweep: Sweep, username: string, step: Finish): Promise<void> {
+export async function finishRevoke(
+  sweep: Sweep,
+  mutex: Mutex,
+  username: string,
+  step: Finish,
+): Promise<void> {
+  try {
+    await removeAccess(sweep, username, step, createMakeRoom(sweep, mutex, username))
+  } catch (error) {
+    if (!(error instanceof Overtaken)) throw error
+  }
+}
+
+async function removeAccess(sweep: Sweep, username: string, step: Finish, makeRoom: MakeRoom): Promise<void> {
   const { primary } = sweep
   // This is false only with `server.allowOpenSessions`. The revocation then finishes without terminating sessions.
   const { canTerminateSessions } = await sweep.checkAdminUser()
@@ -23,11 +43,11 @@ export async function finishRevoke(sweep: Sweep, username: string, step: Finish)
 
   // Look for stored code both before and after terminating the sessions. A scheduled event can delete itself and keep
   // running, and a session can store code until it is terminated.
-  const before = await primary.findStoredCode(username)
+  const before = await primary.findStoredCode(username, makeRoom)
   const unchecked = canTerminateSessions
     ? await terminateAllSessions(sweep, username, finished, (replica) => maySkip(sweep, replica, finished))
     : undefined
-  const [code, ...others] = before.length > 0 ? before : await primary.findStoredCode(username)
+  const [code, ...others] = before.length > 0 ? before : await primary.findStoredCode(username, makeRoom)
 
   const state =
     canTerminateSessions && !unchecked ? 'The user is locked and has no session.' : 'The user is locked.'
@@ -41,6 +61,26 @@ export async function finishRevoke(sweep: Sweep, username: string, step: Finish)
   // user until that code is gone.
   const marker = code === undefined ? finished : { ...finished, unfinishedRevokeId: finished.revokeId }
   await primary.change(username, { do: 'writeMarker', marker: { ...marker, unchecked } })
+}
+
+/**
+ * Behind a pooler, releases the mutex while further connections are open. That is as safe as an interruption, because the
+ * user is locked. The revocation continues only if no other operator has finished it or unlocked the user meanwhile.
+ */
+function createMakeRoom({ primary }: Sweep, mutex: Mutex, username: string): MakeRoom {
+  async function readState() {
+    const found = (await primary.findUsers([username])).get(username)
+    // Each attempt gives an undated revocation a new date, so two operators would keep overtaking each other.
+    return { isLocked: found?.isLocked, ...found?.marker, revocations: undefined }
+  }
+  let before: object | undefined
+  return async (work) => {
+    if (!primary.locksReserveConnection || !mutex.isHeld) return work()
+    before ??= await readState()
+    const result = await mutex.without(work)
+    if (!isDeepStrictEqual(await readState(), before)) throw new Overtaken()
+    return result
+  }
 }
 
 /**

@@ -5,11 +5,11 @@
  */
 import { isDeepStrictEqual } from 'node:util'
 import { type DesiredUser, isRevoked } from '../../../databases/desired-user.ts'
-import { Rejection } from '../../../databases/errors.ts'
+import { Rejection, rejectionOf } from '../../../databases/errors.ts'
 import type { FoundUser } from '../../../databases/found-user.ts'
 import { reread, type Sweep } from './context.ts'
 import { changeDespiteSessions } from './lock.ts'
-import { ABANDONED_SECONDS, withMutex } from './mutex.ts'
+import { ABANDONED_SECONDS, type Mutex, withMutex } from './mutex.ts'
 import { plan } from './plan.ts'
 import type { Plan, UserStep } from './plan-types.ts'
 import type { Planned } from './repairs.ts'
@@ -45,14 +45,14 @@ interface Latest {
 export async function convergeUser(sweep: Sweep, seen: SweptUser): Promise<SweptUser> {
   const latest = { desired: seen.desired, found: seen.found }
   try {
-    return await withMutex(sweep, latest.desired.username, (hasMutex) => runRounds(sweep, latest, hasMutex))
+    return await withMutex(sweep, latest.desired.username, (mutex) => runRounds(sweep, latest, mutex))
   } catch (error) {
     if (error instanceof Rejection) return { ...latest, rejection: error }
     throw error
   }
 }
 
-async function runRounds(sweep: Sweep, latest: Latest, hasMutex: boolean): Promise<SweptUser> {
+async function runRounds(sweep: Sweep, latest: Latest, mutex: Mutex): Promise<SweptUser> {
   const { server, owner, primary, justLocked } = sweep
   const { username } = latest.desired
   let privilegesRejection: Rejection | undefined
@@ -60,7 +60,11 @@ async function runRounds(sweep: Sweep, latest: Latest, hasMutex: boolean): Promi
   let hasSessions = false
 
   async function readUser(): Promise<void> {
+    const hasExisted = latest.found !== undefined
     latest.found = (await primary.findUsers([username])).get(username)
+    // The sweep has followed only the renames that happened before it began.
+    if (hasExisted && !latest.found && primary.followRenames)
+      await rejectionOf(primary.followRenames(owner, [username]))
     // Never set a password that the admin user could not revoke. The check runs while the Secret is read, and adds no
     // latency.
     await sweep.checkAdminUser()
@@ -91,7 +95,7 @@ async function runRounds(sweep: Sweep, latest: Latest, hasMutex: boolean): Promi
   for (let round = 0; round < MAX_ROUNDS; round++) {
     // With the mutex, later rounds reread the Secret only if `dependsOnSecret`. Without it, another operator may have
     // applied a newer Secret meanwhile.
-    const needsSecret = round === 0 || !hasMutex
+    const needsSecret = round === 0 || !mutex.isHeld
     await (needsSecret ? settleAll([readUser(), readSecret()]) : readUser())
     let next = await planNext(round)
     if (!needsSecret && dependsOnSecret(next, latest.found)) {
@@ -109,7 +113,7 @@ async function runRounds(sweep: Sweep, latest: Latest, hasMutex: boolean): Promi
     try {
       if (next.isForPrivileges && ++privilegesRounds > 2)
         throw new Rejection('Failed', PRIVILEGES_DO_NOT_STAY)
-      await runSteps(sweep, planned)
+      await runSteps(sweep, mutex, planned)
     } catch (error) {
       if (!(next.isForPrivileges && error instanceof Rejection)) throw error
       // Later rounds plan without the privileges, so that a new password can still be set. The result has the rejection.
@@ -140,16 +144,16 @@ async function hasSessionsToTerminate(sweep: Sweep, { desired, found }: Latest):
 const PRIVILEGES_DO_NOT_STAY =
   "The server accepted the change to the user's privileges, but does not show it. Check the spelling and the length of each name."
 
-async function runSteps(sweep: Sweep, planned: Planned): Promise<void> {
+async function runSteps(sweep: Sweep, mutex: Mutex, planned: Planned): Promise<void> {
   for (const step of planned.plan.steps) {
-    await runStep(sweep, planned.desired.username, step)
+    await runStep(sweep, mutex, planned.desired.username, step)
     sweep.justLocked.delete(planned.desired.username)
     sweep.repairs.recordWrite(planned, step)
   }
 }
 
-function runStep(sweep: Sweep, username: string, step: UserStep): Promise<void> {
-  if (step.do === 'finishRevoke') return finishRevoke(sweep, username, step)
+function runStep(sweep: Sweep, mutex: Mutex, username: string, step: UserStep): Promise<void> {
+  if (step.do === 'finishRevoke') return finishRevoke(sweep, mutex, username, step)
   if (step.do === 'lock') return changeDespiteSessions(sweep, username, step)
   return sweep.primary.change(username, step)
 }
