@@ -4,6 +4,7 @@ import { admission } from './admission.ts'
 import { check } from './check.ts'
 import { cluster } from './cluster.ts'
 import { direct } from './direct.ts'
+import { distantPooler } from './distant-pooler.ts'
 import { convert, expiry, list, sweep } from './fleet.ts'
 import { formats } from './formats.ts'
 import { idle } from './idle.ts'
@@ -42,6 +43,7 @@ export const IN_PROCESSES: Readonly<Record<string, Row>> = {
   logins,
   operator,
   pooler,
+  'distant-pooler': distantPooler,
   teams,
   slots,
   release,
