@@ -30,7 +30,7 @@ interface Options {
 /**
  * Watches the listed kinds until `signal` fires or one watch fails. The caller must then fire `signal` to stop the others.
  * Never rejects or retries a failed watch: the controller falls back to lists, which report their own failures. That also
- * happens if the controller's role is older than 0.4.0 and lacks permission to watch.
+ * happens if the controller's role lacks permission to watch.
  */
 export async function watchConsumers(fetch: Fetch, options: Options): Promise<void> {
   const { namespace, versions, signal, onChange } = options
