@@ -236,6 +236,15 @@ export function testHandoverPrivileges(setting: Setting) {
     await reader.query('TABLE shown; TABLE fresh')
     await expect(reader.query('TABLE hidden')).rejects.toThrow('permission denied')
   })
+
+  test('default privileges on types, as a rollback to 0.4.0 left them, hide no table from read', async () => {
+    const sql = 'ALTER DEFAULT PRIVILEGES GRANT USAGE ON TYPES TO typed_read; CREATE TABLE fresh ()'
+    const admin = await createDatabase('typed', `${createLevels('typed')}; ${sql}`)
+    expect((await handOver(await importAsAdmin(setting, 'typed'))).code).toBe(0)
+    expect(await admin.query("SELECT has_table_privilege('typed_read', 'fresh', 'SELECT') AS reads")).toEqual(
+      [{ reads: true }],
+    )
+  })
 }
 
 export function testHandoverTarget(setting: Setting) {

@@ -25,5 +25,11 @@ export const { madeAt, items: storedTeams }: { madeAt: string; items: readonly S
 )
 
 /** The file of SQL that creates the database, the users and the notes. */
-export const dumpOf = ({ engine }: StoredTeams): string =>
+export const dumpOf = ({ engine }: Pick<StoredTeams, 'engine'>): string =>
   fileURLToPath(new URL(`../../fixtures/format-5/${engine}.sql`, import.meta.url))
+
+/** The members of the teams of `orders` on PostgreSQL, after the operator of 0.3.0 has run on them. */
+export const usersAfterRollback: readonly Pick<StoredAccount, 'username' | 'note'>[] = fixture(
+  'after-rollback',
+  5,
+).users

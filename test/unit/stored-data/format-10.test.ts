@@ -1,4 +1,4 @@
-/** test/released-builds/checks/format-10.ts runs the controllers on the same samples, with real servers. */
+/** test/released-builds/stored-data/format-10.ts runs the controllers on the same samples, with real servers. */
 import { describe, expect, test } from 'vitest'
 import { isReportedByAccountSet } from '../../../src/cli/doctor/shared-reports.ts'
 import { findRejections } from '../../../src/cli/shared/manifests/crd/validate.ts'

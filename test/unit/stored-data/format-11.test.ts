@@ -1,4 +1,4 @@
-/** test/released-builds/checks/format-11.ts runs the controllers on the same samples, with real servers. */
+/** test/released-builds/stored-data/format-11.ts runs the controllers on the same samples, with real servers. */
 import { describe, expect, test } from 'vitest'
 import { findRejections } from '../../../src/cli/shared/manifests/crd/validate.ts'
 import { readDelivery, readUserCredentials, render } from '../../../src/controllers/logins/secret/secret.ts'

@@ -3,6 +3,7 @@ import { mkdtempDisposable, readFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { beforeEach, describe, expect, test } from 'vitest'
+import { examineSecret } from '../../../src/credentials/secret/origin.ts'
 import { createKubeCall } from '../../../src/k8s/call.ts'
 import { sendOver } from '../../../src/k8s/send.ts'
 import { openSelfSigned } from '../../../src/node/self-signed.ts'
@@ -85,6 +86,36 @@ describe.each(items)('$credential', ({ credential, key, password, revokedPasswor
       expect(after.metadata).toMatchObject({ ...metadata, annotations: Object.fromEntries(kept) })
     },
   )
+})
+
+describe('a history without wrote', () => {
+  const secretOf = (name: string) => items.find(({ credential }) => credential === name).object
+
+  /** The stored Secret after another tool has written its data. */
+  function withData({ metadata, ...secret }: Anything, data: object): Anything {
+    const fields = Object.fromEntries(Object.keys(data).map((key) => [`f:${key}`, {}]))
+    const managedFields = [{ manager: 'kubectl-edit', operation: 'Update', fieldsV1: { 'f:data': fields } }]
+    return { ...secret, metadata: { ...metadata, managedFields }, data }
+  }
+
+  test('gives its password an id, which revokes it once', async () => {
+    const { id } = (await call('GET', '/postgres.minted')).body.status.password
+    const revoke = () =>
+      callOver(place, 'POST', 'credentials/postgres.minted/revoke', STORED, { preconditions: { id } })
+    expect(id).toMatch(/^[0-9a-f]{16}$/)
+    expect((await revoke()).status).toBe(201)
+    expect((await revoke()).body.details.causes).toMatchObject([{ reason: 'PasswordReplaced' }])
+  })
+
+  test('does not show a password as revoked after another tool has replaced it', () => {
+    const edited = withData(secretOf('postgres.revoked'), secretOf('postgres.minted').data)
+    expect(examineSecret(edited).origin).toBe('Migrated')
+  })
+
+  test('does not show an account as never issued while another line of its file may be its own', () => {
+    const renamed = secretOf('htpasswd.renamed')
+    expect(examineSecret(withData(renamed, renamed.data)).origin).toBe('Migrated')
+  })
 })
 
 test('a sweep writes nothing', async () => {

@@ -1,15 +1,19 @@
 import { beforeEach, describe, expect, test } from 'vitest'
 import { findRejections } from '../../../src/cli/shared/manifests/crd/validate.ts'
+import { toAccount } from '../../../src/controllers/logins/accounts.ts'
+import { plan } from '../../../src/controllers/logins/plan/plan.ts'
 import { findScheduleProblem, nextScheduled } from '../../../src/controllers/logins/schedule.ts'
 import {
+  type MintClaim,
   readClaim,
   readDelivery,
   readUserCredentials,
   render,
+  withClaim,
 } from '../../../src/controllers/logins/secret/secret.ts'
 import { noMetrics } from '../../../src/core/deps.ts'
 import { createExpiry } from '../../../src/credentials/expiry/expiry.ts'
-import { accountNames, secretName } from '../../../src/k8s/crds/login.ts'
+import { accountNames, fullName, secretName } from '../../../src/k8s/crds/login.ts'
 import { createPlatformAccounts } from '../../../src/platform/accounts/platform-accounts.ts'
 import { sweep } from '../../../src/platform/sync/sweep.ts'
 import { historyIn } from '../../contract/template-controller.ts'
@@ -195,5 +199,62 @@ describe.each(samples)('the Login $name', ({ objects }) => {
           accepts(decode(data.password), decode(secret.data.password)),
         )
     }
+  })
+})
+
+describe('without isRetirement in the history and answers in the claim', () => {
+  const HOUR_MS = 3_600_000
+  const isAccount = ({ metadata }: Anything) => metadata.name.endsWith('.account')
+  const isLoginSecret = (object: Anything) => object.kind === 'Secret' && !isAccount(object)
+
+  /** The objects of a sample, moved to the namespace `shop`. */
+  function objectsOf(name: string): readonly Anything[] {
+    const text = JSON.stringify(samples.find((sample) => sample.name === name).objects)
+    return JSON.parse(text.replace(new RegExp(`(?<=")${name}(-db)?(?=\\\\?"|/orders)`, 'g'), 'shop'))
+  }
+
+  /** The first step of a new controller for the Login of one sample, with these account Secrets and this claim. */
+  async function planFor(name: string, accountSecrets: readonly Anything[], claim?: MintClaim) {
+    const objects = objectsOf(name)
+    const login = objects.find(({ kind }) => kind === 'Login')
+    await open(accountSecrets)
+    const { items } = (await callOver(place, 'GET', 'credentials', 'shop')).body
+    const listed = (items as Anything[]).map((credential) => toAccount(credential, login, 'annotation'))
+    return plan({
+      login,
+      secret: withClaim(objects.find(isLoginSecret), claim),
+      accounts: new Map(listed.map((account) => [fullName(account), account])),
+      consumers: [],
+      held: undefined,
+      controllerId: 'new',
+      now: Date.parse(madeAt) + HOUR_MS,
+      quietMs: HOUR_MS,
+      mayMintAt: 0,
+    })
+  }
+
+  const accountsOf = (name: string) => objectsOf(name).filter(isAccount)
+  const LOCKED_OUT = { do: 'stop', state: { reason: 'Revoked' } }
+
+  test("an administrator's revocation is a lockout", async () => {
+    expect(await planFor('revoked', accountsOf('revoked'))).toMatchObject(LOCKED_OUT)
+  })
+
+  test('a revocation is also a lockout if the administrator has run the controller', async () => {
+    const text = JSON.stringify(accountsOf('revoked'))
+    const mintedByAdmin = JSON.parse(
+      text.replaceAll('system:serviceaccount:mintonce:mintonce-logins', 'admin'),
+    )
+    expect(JSON.stringify(mintedByAdmin)).not.toBe(text)
+    expect(await planFor('revoked', mintedByAdmin)).toMatchObject(LOCKED_OUT)
+  })
+
+  test('a retirement is no lockout for a Login that was restored from before its rotation', async () => {
+    expect(await planFor('delivered', accountsOf('rotated'))).toMatchObject({ do: 'record' })
+  })
+
+  test('a claim does not override a lockout', async () => {
+    const claim = readClaim(objectsOf('claimed').find(isLoginSecret)) ?? expect.unreachable('no claim')
+    expect(await planFor('revoked', accountsOf('revoked'), claim)).toMatchObject(LOCKED_OUT)
   })
 })

@@ -1,17 +1,28 @@
-/** test/released-builds/checks/format-4.ts runs the operator and the helper on the same samples, with real servers. */
+/** test/released-builds/stored-data/format-4.ts runs the operator and the helper on the same samples, with real servers. */
 import { beforeAll, describe, expect, test } from 'vitest'
 import { findRejections } from '../../../src/cli/shared/manifests/crd/validate.ts'
 import { findClaim, findUnrecorded, lastDelivery } from '../../../src/controllers/logins/secret/record.ts'
 import { readDelivery, readUserCredentials, render } from '../../../src/controllers/logins/secret/secret.ts'
 import { nextRotationTime } from '../../../src/controllers/logins/status.ts'
 import { summarizeSecret } from '../../../src/controllers/operator/kubernetes/account-secret.ts'
-import { readMarker } from '../../../src/databases/ownership-marker.ts'
+import {
+  byCredential,
+  type StatusByCredential,
+} from '../../../src/controllers/operator/reconcile/desired-state.ts'
+import { findOriginal, findRevokingAccounts } from '../../../src/controllers/operator/reconcile/renamed.ts'
+import { readMarker, toOpenUser } from '../../../src/databases/ownership-marker.ts'
 import { collectionOf, fixture } from '../../support/fixtures.ts'
 import { callOver } from '../../support/in-memory/app-over.ts'
 import { type SyncPlace, syncPlace } from '../../support/in-memory/sync-place.ts'
 import { type Anything, decode } from '../../support/kube.ts'
 import { accepts } from '../../support/passwords/verify.ts'
-import { loadSets, madeAt, storedSets } from '../../support/samples/stored-account-sets.ts'
+import {
+  findAccount,
+  loadSets,
+  madeAt,
+  type StoredSets,
+  storedSets,
+} from '../../support/samples/stored-account-sets.ts'
 
 /** Verifiers are slow to check, so only these get new passwords. */
 const REISSUED = /^orders\.(limited|left-a)$/
@@ -93,3 +104,28 @@ describe.each<Anything>(fixture('logins', 4).items)('the Login $name', ({ object
       expect(delivery && pair && render(login, secret, pair, delivery)).toEqual(secret)
     })
 })
+
+describe.each(['orders.revoked', 'orders.reminted'])(
+  'a renamed user with the revoked password of %s',
+  (name) => {
+    const { sets, accounts } = storedSets[0] as StoredSets
+    const { credential, username, object } = findAccount(accounts, name)
+    const history = JSON.parse(object.metadata.annotations['credentials.cozystack.io/history'])
+    const renamed = toOpenUser('renamed', { owner: '', passwordId: history.at(-1).wrote.id }, true)
+
+    async function isDueForLock(lastStatus: StatusByCredential): Promise<boolean> {
+      const cluster: Anything = { getSecret: async () => object }
+      const served: Anything = { is: 'listed', credential, username, secret: summarizeSecret(object) }
+      return (await findOriginal(findRevokingAccounts(cluster, [served], lastStatus), renamed)) !== undefined
+    }
+
+    test('is not locked by the upgrade, because the stored status shows that the Secret is applied', async () => {
+      const { status } = sets.find(({ metadata }) => metadata.name === 'orders')
+      expect(await isDueForLock(byCredential(status.users))).toBe(false)
+    })
+
+    test('is locked if the revocation is not applied yet', async () => {
+      expect(await isDueForLock(byCredential([]))).toBe(true)
+    })
+  },
+)

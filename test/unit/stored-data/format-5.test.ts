@@ -1,14 +1,33 @@
-/** test/released-builds/checks/format-5.ts runs the operator and the helper on the same samples, with real servers. */
+/** test/released-builds/stored-data/format-5.ts runs the operator and the helper on the same samples, with real servers. */
+
+import { readFileSync } from 'node:fs'
 import { beforeAll, describe, expect, test } from 'vitest'
 import { findRejections } from '../../../src/cli/shared/manifests/crd/validate.ts'
 import { readDelivery, readUserCredentials, render } from '../../../src/controllers/logins/secret/secret.ts'
+import { summarizeSecret } from '../../../src/controllers/operator/kubernetes/account-secret.ts'
 import { namePerson } from '../../../src/credentials/team/names.ts'
+import type { DatabaseContext } from '../../../src/databases/postgresql/database-context.ts'
+import { grantLevels } from '../../../src/databases/postgresql/level-grants.ts'
+import { isWithheld } from '../../../src/databases/postgresql/level-privileges.ts'
+import { readCatalog, toFoundAccess } from '../../../src/databases/postgresql/level-roles.ts'
 import { collectionOf } from '../../support/fixtures.ts'
 import { callOver } from '../../support/in-memory/app-over.ts'
 import { type SyncPlace, syncPlace } from '../../support/in-memory/sync-place.ts'
 import type { Anything } from '../../support/kube.ts'
-import { loadSets, withoutMessages } from '../../support/samples/stored-account-sets.ts'
-import { madeAt, storedTeams } from '../../support/samples/stored-teams.ts'
+import {
+  findAccount,
+  loadSets,
+  markerOf,
+  withoutMessages,
+} from '../../support/samples/stored-account-sets.ts'
+import {
+  dumpOf,
+  madeAt,
+  type StoredTeams,
+  storedTeams,
+  usersAfterRollback,
+} from '../../support/samples/stored-teams.ts'
+import { convergeStored, NEW_PASSWORD, parseMarker } from './stored-user.ts'
 
 describe.each(storedTeams)('on $engine', (stored) => {
   const { namespace, sets, teams, accounts, login, loginSecret } = stored
@@ -68,5 +87,104 @@ describe.each(storedTeams)('on $engine', (stored) => {
     const [delivery, pair] = [readDelivery(loginSecret), readUserCredentials(loginSecret)]
     expect(delivery).toMatchObject({ tls: { mode: 'verify-full' } })
     expect(delivery && pair && render(login, loginSecret, pair, delivery)).toEqual(loginSecret)
+  })
+})
+
+const onPostgresql = storedTeams.find(({ engine }) => engine === 'postgresql') as StoredTeams
+
+describe('a member whose marker has lost its identity in a rollback to 0.3.0', () => {
+  const maria = findAccount(onPostgresql.accounts, 'orders.analysts.maria')
+  const { identity } = markerOf({ note: maria.note ?? '' })
+  const stored = usersAfterRollback.find(({ username }) => username === maria.username) as Anything
+  const desired = { identity, memberOf: ['shop_read'], password: NEW_PASSWORD }
+
+  test('can mint again, and gets the same user', async () => {
+    expect(parseMarker(stored.note).identity).toBeUndefined()
+    expect(await convergeStored(stored, desired)).toMatchObject({
+      result: { state: 'Applied' },
+      user: { isLocked: false, marker: { identity, passwordId: NEW_PASSWORD.id } },
+    })
+  })
+
+  test('does not get that user if it can log in, because it may then belong to an account', async () => {
+    expect(await convergeStored(stored, desired, { isLocked: false })).toMatchObject({
+      result: { state: 'Failed' },
+      writes: [],
+    })
+  })
+})
+
+test('a user whose marker lacks copiesSettings does not get the settings of its role', async () => {
+  const migrator = findAccount(onPostgresql.accounts, 'orders.migrator')
+  const { password }: Anything = summarizeSecret(migrator.object)
+  const settingsOfRoles = new Map([['shop_owner', [{ name: 'search_path', value: 'archive' }]]])
+  expect(await convergeStored(migrator, { role: 'shop_owner', password }, { settingsOfRoles })).toMatchObject(
+    {
+      result: { state: 'Applied' },
+      writes: [],
+    },
+  )
+})
+
+/** test/engines/account-sets/stored-grants.test.ts restores the same database on a real server. */
+describe('access levels without marker grants', () => {
+  const dump = readFileSync(dumpOf(onPostgresql), 'utf8')
+  const storedDefaults = [
+    ...dump.matchAll(/^ALTER DEFAULT PRIVILEGES FOR ROLE (\w+) .* ON TABLES TO (\w+);/gm),
+  ].map(([, source, role]) => ({ source, role, hasTables: true }))
+  const owner = {
+    name: 'shop_owner',
+    canLogIn: false,
+    isSuperuser: false,
+    isAdministrative: false,
+    adminMaySet: true,
+    adminMayGrant: true,
+    locksOutAdmin: false,
+  }
+
+  /** The database `shop` with these default privileges. Its table `salaries` has no marker grant. */
+  async function openShop(defaults: typeof storedDefaults) {
+    const roles = Object.entries(onPostgresql.databaseNotes).map(([name, comment]) => ({
+      name,
+      comment,
+      hasDefaults: defaults.some(({ role }) => role === name),
+    }))
+    const statements: string[] = []
+    async function query(sql: string): Promise<Anything> {
+      if (sql.includes('json_agg')) return [{ database: { id: '1', owner: owner.name }, roles }]
+      if (sql.includes('"hasTables"')) return defaults
+      if (sql.includes('"isLockable"'))
+        return sql.includes(isWithheld(context)) ? [] : [{ name: 'public.salaries', relkind: 'r' }]
+      if (!/^\s*(SELECT|WITH)/.test(sql)) statements.push(sql)
+      return []
+    }
+    const context: DatabaseContext = {
+      query,
+      adminUser: { name: 'mintonce', needsAdminOption: true } as Anything,
+      desiredAccess: { owners: [], memberOf: { read: [], write: [] } } as Anything,
+      catalog: await readCatalog(query, 'shop'),
+      databaseOwner: owner,
+      actors: [owner],
+      assignedRoles: [],
+      onRepair: () => undefined,
+    }
+    return { context, statements }
+  }
+
+  test('are ready although their markers lack grants, and the hidden table is not granted again', async () => {
+    const { context, statements } = await openShop(storedDefaults)
+    expect(toFoundAccess(context.catalog).levels).toMatchObject({
+      read: { isReady: true },
+      write: { isReady: true },
+    })
+    await grantLevels(context)
+    expect(statements).toEqual([])
+  })
+
+  test('get every table if 0.4.0 was stopped before it made their grants', async () => {
+    const { context, statements } = await openShop([])
+    expect(toFoundAccess(context.catalog).levels.read.isReady).toBe(false)
+    await grantLevels(context)
+    expect(statements.join()).toContain('GRANT SELECT ON TABLE public.salaries TO "shop_read"')
   })
 })

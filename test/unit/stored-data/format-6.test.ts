@@ -1,12 +1,20 @@
-/** test/released-builds/checks/format-6.ts runs the operator and the Login controller on the same samples, with real servers. */
-import { describe, expect, test } from 'vitest'
+/** test/released-builds/stored-data/format-6.ts runs the operator and the Login controller on the same samples, with real servers. */
+
+import { cp, mkdtempDisposable, readFile, writeFile } from 'node:fs/promises'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { describe, expect, onTestFinished, test } from 'vitest'
+import { editLoginsFile } from '../../../src/cli/import/finish/logins-file.ts'
+import { readRecord } from '../../../src/cli/import/verify/folder.ts'
 import { findRejections } from '../../../src/cli/shared/manifests/crd/validate.ts'
 import { readDelivery, readUserCredentials, render } from '../../../src/controllers/logins/secret/secret.ts'
+import { readCatalog } from '../../../src/databases/postgresql/level-roles.ts'
+import { isSettled } from '../../../src/databases/postgresql/source-progress.ts'
 import { callOver } from '../../support/in-memory/app-over.ts'
 import { syncPlace } from '../../support/in-memory/sync-place.ts'
 import type { Anything } from '../../support/kube.ts'
 import { loadSets, withoutMessages } from '../../support/samples/stored-account-sets.ts'
-import { madeAt, storedGrants } from '../../support/samples/stored-grants.ts'
+import { madeAt, pathOf, storedGrants } from '../../support/samples/stored-grants.ts'
 
 describe.each(storedGrants)('on $engine', (stored) => {
   const { namespace, sets, teams, accounts, login, loginSecret } = stored
@@ -34,5 +42,76 @@ describe.each(storedGrants)('on $engine', (stored) => {
     const [delivery, pair] = [readDelivery(loginSecret), readUserCredentials(loginSecret)]
     expect(delivery).toMatchObject({ tls: { mode: 'disable' } })
     expect(delivery && pair && render(login, loginSecret, pair, delivery)).toEqual(loginSecret)
+  })
+})
+
+/** test/engines/account-sets/stored-grants.test.ts shows on a real server that hidden tables depend on this. */
+describe('a database whose marker lacks sources', () => {
+  async function isSettledIn(database: string, source: object, markedRelations: readonly object[] = []) {
+    const dump = await readFile(pathOf('postgresql.sql'), 'utf8')
+    const comments = [...dump.matchAll(/^COMMENT ON ROLE (\w+) IS '(.*)';$/gm)]
+    const roles = comments.map(([, name, comment]) => ({ name, comment }))
+    const catalog = await readCatalog(
+      async (): Promise<Anything> => [{ database: { id: '1' }, roles }],
+      database,
+    )
+    return isSettled({ catalog, query: async () => markedRelations } as Anything, source as Anything)
+  }
+
+  test('has finished the grants of an ordinary role', async () => {
+    const source = { name: 'store_owner', kind: 'ordinary', defaultsFor: ['store_read', 'store_mintonce'] }
+    expect(await isSettledIn('store', source)).toBe(true)
+  })
+
+  test('has finished those of an administrator only if one of its relations is marked', async () => {
+    const source = { name: 'dba', kind: 'administrator', defaultsFor: [] }
+    expect(await isSettledIn('ledger', source, [{}])).toBe(true)
+    expect(await isSettledIn('ledger', source)).toBe(false)
+  })
+})
+
+describe('an import folder without import.json', () => {
+  async function copyWith(file: string, edit: (text: string) => string) {
+    const folder = await mkdtempDisposable(join(tmpdir(), 'mintonce-import.'))
+    onTestFinished(folder.remove)
+    await cp(pathOf('blog'), folder.path, { recursive: true })
+    const path = join(folder.path, file)
+    await writeFile(path, edit(await readFile(path, 'utf8')))
+    return folder.path
+  }
+
+  const APPLICATIONS = [
+    { login: 'editor-login', oldUsername: 'dba', workloads: ['deployment/editor'] },
+    { login: 'feed-login', oldUsername: 'blog_feed', workloads: ['deployment/feed'] },
+  ]
+
+  test('shows which workloads to verify, and which old password to revoke', async () => {
+    expect(await readRecord(pathOf('blog'))).toMatchObject({
+      applications: APPLICATIONS,
+      users: [
+        { username: 'dba', retirement: undefined },
+        { username: 'blog_feed', retirement: { by: 'revoke', entry: 'old-blog-feed' } },
+      ],
+    })
+  })
+
+  test('has its workloads in patches/ if the comments of the AccountSet are gone', async () => {
+    const folder = await copyWith('accountset.yaml', (text) => text.replace(/^ +#.*\n/gm, ''))
+    expect((await readRecord(folder)).applications).toMatchObject(APPLICATIONS)
+  })
+
+  test('loses its warning against the first Credential when finish lists that', async () => {
+    // 0.5.0 wrote these two lines for a user that keeps its name.
+    const waiting = `  # blog.feed-a holds the present password, which would end if it were listed. The last step adds it.
+  credentials: { namespace: blog, names: [blog.feed-b] }`
+    const folder = await copyWith('logins.yaml', (text) => text.replace(/^.*blog\.feed-a.*$/m, waiting))
+    const accounts = [{ credential: 'blog.feed-a' }, { credential: 'blog.feed-b' }]
+    const application: Anything = {
+      namespace: 'blog',
+      login: 'feed-login',
+      strategy: 'dual-password',
+      accounts,
+    }
+    expect(await editLoginsFile(folder, application)).toBe(await readFile(pathOf('blog/logins.yaml'), 'utf8'))
   })
 })

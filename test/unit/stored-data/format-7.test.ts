@@ -1,8 +1,9 @@
-/** test/released-builds/checks/format-7.ts runs the controllers and the commands on the same samples, with real servers. */
+/** test/released-builds/stored-data/format-7.ts runs the controllers and the commands on the same samples, with real servers. */
 import { readFile } from 'node:fs/promises'
 import { describe, expect, test } from 'vitest'
 import { parse } from 'yaml'
 import { readAppliedPatches, withAnnotation } from '../../../src/cli/import/helm/applied-patches.ts'
+import { writePostRenderer } from '../../../src/cli/import/helm/post-renderer.ts'
 import { readRelease } from '../../../src/cli/import/helm/releases.ts'
 import { readRecord } from '../../../src/cli/import/verify/folder.ts'
 import { createClusterReader } from '../../../src/cli/shared/cluster/reader.ts'
@@ -46,7 +47,7 @@ test('reads every field of import.json', async () => {
   expect(await readRecord(pathOf('wiki'))).toMatchObject(stored)
 })
 
-test("a later import recovers the post-renderer's patches from Helm's release record", async () => {
+test("a later import keeps the post-renderer's patches, which it recovers from Helm's release record", async () => {
   const reader = createClusterReader(async () => Response.json(imported.helmRecord))
   const release = await readRelease(reader, {
     namespace: 'wiki',
@@ -54,9 +55,9 @@ test("a later import recovers the post-renderer's patches from Helm's release re
     name: 'digest',
     revision: 2,
   })
-  const { patches } = parse(
-    await readFile(pathOf('wiki/post-renderers/wiki-digest/kustomization.yaml'), 'utf8'),
-  )
+  const file = 'post-renderers/wiki-digest/kustomization.yaml'
+  const { patches } = parse(await readFile(pathOf(`wiki/${file}`), 'utf8'))
+  expect(release && writePostRenderer(release, []).get(file)).toContain('digest-login')
   expect(release && readAppliedPatches(release).map(withAnnotation)).toEqual(
     patches.map(({ target, patch }: Anything) => ({ target, body: parse(patch) })),
   )

@@ -1,4 +1,4 @@
-/** test/released-builds/checks/format-9.ts runs the controllers and the commands on the same samples, with real servers. */
+/** test/released-builds/stored-data/format-9.ts runs the controllers and the commands on the same samples, with real servers. */
 import { readFile } from 'node:fs/promises'
 import { describe, expect, test, vi } from 'vitest'
 import { parse } from 'yaml'
@@ -8,12 +8,15 @@ import { readRelease } from '../../../src/cli/import/helm/releases.ts'
 import { readRecord } from '../../../src/cli/import/verify/folder.ts'
 import { createClusterReader } from '../../../src/cli/shared/cluster/reader.ts'
 import { findRejections } from '../../../src/cli/shared/manifests/crd/validate.ts'
+import { toConsumers } from '../../../src/controllers/logins/consumers/consumers.ts'
+import { reviewHealth } from '../../../src/controllers/logins/health/health.ts'
+import { addRestarts } from '../../../src/controllers/logins/health/restarts.ts'
 import { readDelivery, readUserCredentials, render } from '../../../src/controllers/logins/secret/secret.ts'
 import { readReplicaState } from '../../../src/controllers/operator/converge/checkpoint.ts'
 import { findLaterRevocation } from '../../../src/controllers/operator/converge/revocations.ts'
 import { summarizeSecret } from '../../../src/controllers/operator/kubernetes/account-secret.ts'
 import { toRemovedPassword } from '../../../src/controllers/operator/reconcile/desired-state.ts'
-import { readMarker, writeMarker } from '../../../src/databases/ownership-marker.ts'
+import { writeMarker } from '../../../src/databases/ownership-marker.ts'
 import { listDownWorkloads } from '../../../src/k8s/crds/login.ts'
 import { callOver } from '../../support/in-memory/app-over.ts'
 import { syncPlace } from '../../support/in-memory/sync-place.ts'
@@ -31,8 +34,7 @@ import {
   rotation,
   storedRevocations,
 } from '../../support/samples/stored-revocations.ts'
-
-const parseMarker = (note: string) => readMarker(note) ?? expect.unreachable(`not a marker: ${note}`)
+import { parseMarker } from './stored-user.ts'
 
 /** The recorded revocation that makes the password in a Secret stale. */
 function findRevocationOf({ object, note }: { readonly object: Anything; readonly note: string }) {
@@ -121,6 +123,56 @@ describe('the Login in mid-rotation', () => {
 
   test('has one workload that its restart took down', () => {
     expect(listDownWorkloads(login.status.restarts)).toEqual(['deployment/cashier'])
+  })
+
+  describe('after the upgrade', () => {
+    const last = readDelivery(loginSecret) ?? expect.unreachable('the Secret has no record')
+    const MINUTE_MS = 60_000
+
+    /** Ten minutes later, only this Deployment is left, and it still has no pod. */
+    function observe(name: string): Anything {
+      const deployment = rotation.deployments.find(({ metadata }) => metadata.name === name)
+      const consumers = [...toConsumers('Deployment', deployment).values()]
+      return {
+        login,
+        secret: loginSecret,
+        accounts: new Map(),
+        consumers,
+        now: Date.parse(last.at) + 10 * MINUTE_MS,
+      }
+    }
+
+    function review(name: string) {
+      const observed = observe(name)
+      const state = { reason: 'WaitingForPods', message: '' } as const
+      return reviewHealth(observed, {
+        last,
+        state,
+        consumers: observed.consumers,
+        stalledSince: Date.parse(last.at),
+      })
+    }
+
+    test('reports WorkloadDown for a workload that was serving', () => {
+      expect(review('cashier')).toMatchObject({
+        degraded: { reason: 'WorkloadDown' },
+        recheckAt: expect.any(Number),
+      })
+    })
+
+    test('neither reports nor polls a workload that was down before its restart', () => {
+      expect(review('labels')).toMatchObject({
+        degraded: undefined,
+        recheckAt: undefined,
+        restarts: [{ workload: 'deployment/labels', wasServing: false }],
+      })
+    })
+
+    test('still writes wasServing for a new restart, because the CRD requires it', () => {
+      const observed = observe('labels')
+      const restarts = addRestarts(observed, last, observed.consumers)
+      expect(restarts).toEqual([{ workload: 'deployment/labels', wasServing: true, hasReadyPod: false }])
+    })
   })
 
   test('has unequal users, which doctor recognizes in the status of the AccountSet', () => {
