@@ -214,7 +214,7 @@ export interface Issued {
      * revoking, including dry runs.
      */
     readonly unchanged?: true
-    /** The texts of the response's Warning headers. Absent if there are none, or if the server is too old. */
+    /** The texts of the response's Warning headers. Absent if there are none. */
     readonly warnings?: readonly string[]
     /** Those of `warnings` that a program can recognize by a reason. */
     readonly notices?: readonly Notice[]

@@ -105,8 +105,8 @@ export interface Refusal {
    */
   readonly reason: string
   /**
-   * The stable name of the failure. Check this code instead of the message. Absent if kube-apiserver or an older mintonce
-   * sent the Status.
+   * The stable name of the failure. Check this code instead of the message. Absent if kube-apiserver sent
+   * the Status.
    *
    * @example
    * ```ts

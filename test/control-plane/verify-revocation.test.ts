@@ -280,7 +280,7 @@ describe.each([
     expect(ran.linesOf('FAIL'), ran.output).toEqual([
       `${at(site.unlisted)}: the session survived the revocation`,
     ])
-    expect(ran.output).toContain('Sessions may survive on a replica that server.replicas does not list')
+    expect(ran.output).toContain('Sessions may survive on a replica that the AccountSet does not list')
     expect(ran.code).toBe(1)
   })
 

@@ -80,7 +80,7 @@ function stepsOn(stage: Stage): readonly DemoStep[] {
         const answer = await as('tenant-admin').mint(WEB, {
           preconditions: { resourceVersion: seen.resourceVersion },
         })
-        return checkRejection(answer, 409, `issued by ${PIPELINE} at `)
+        return checkRejection(answer, 409, PIPELINE)
       },
     },
     {

@@ -1,5 +1,5 @@
 /** A story is a list of steps. Each step calls the real server, prints what happened, and checks it. */
-import type { Answer, Credential } from '../../client/client.ts'
+import type { Answer, Credential, FailureCode } from '../../client/client.ts'
 import type { Fetch } from '../../core/deps.ts'
 import { textAt } from '../../core/json.ts'
 import { decodeData } from '../../core/text.ts'
@@ -92,8 +92,14 @@ export const hasOrigin = (origin: string) => (credential: Credential) =>
 export const check = <T>(answer: Answer<T>, holds: (value: T) => boolean): Problem =>
   answer.ok && holds(answer.value) ? undefined : unexpected(answer)
 
-export const checkRejection = (answer: Answer<unknown>, code: number, says: string): Problem =>
-  !answer.ok && answer.failure.code === code && answer.failure.message.includes(says)
+/** Checks that a request was rejected with a message that names `user`. */
+export const checkRejection = (answer: Answer<unknown>, code: number, user: string): Problem =>
+  !answer.ok && answer.failure.code === code && answer.failure.message.includes(user)
+    ? undefined
+    : unexpected(answer)
+
+export const checkFailureCode = (answer: Answer<unknown>, failureCode: FailureCode): Problem =>
+  !answer.ok && answer.failure.kind === 'status' && answer.failure.failureCode === failureCode
     ? undefined
     : unexpected(answer)
 

@@ -11,6 +11,7 @@ import { teamSecret } from '../../sandbox/team.ts'
 import { definitionStep } from './definition-step.ts'
 import {
   check,
+  checkFailureCode,
   checkRejection,
   checkRevoked,
   checkVerifier,
@@ -153,7 +154,7 @@ function stepsOn(stage: Stage): readonly DemoStep[] {
       title: 'Jane is in the group. She mints a password, and must give a reason.',
       proves: 'she has her own database user for eight hours, and sees its password this once',
       run: async () =>
-        checkRejection(await mint('jane'), 422, 'spec.reason') ??
+        checkFailureCode(await mint('jane'), 'FieldValueRequired') ??
         checkOwnUser('jane', await mint('jane', 'INC-2041')),
     },
     {

@@ -28,13 +28,13 @@ export function declareRotate(program: Parser, onParsed: OnParsed<RotateCommand>
     example: 'orders -n shop --wait',
     exitCodes: {
       0: 'Success',
-      1: 'Failure or timeout',
+      1: 'Failure or timeout. With --wait, also if a workload is down at the end',
       3: 'Rotated, but the revocation is unconfirmed, or sessions may survive on an unlisted replica',
     },
   })
     .argument('<LOGIN>', 'name of the Login', loginName)
     .option('-n, --namespace <NAME>', 'namespace of the Login (default: from the current context)', label)
-    .option('--wait', 'wait for the rotation to finish, printing each step')
+    .option('--wait', 'wait until the rotation has finished and the workloads are ready, printing each step')
     .option(
       '--leaked',
       'revoke all accounts of the Login first, which locks the application out, then rotate and wait',

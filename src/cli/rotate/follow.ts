@@ -11,7 +11,10 @@ const PAUSE_MS = 500
 
 type Verdicts = Map<Revoke, Verdict>
 
-/** Polls the rotation and the revocations until all have ended or the timeout expires. Returns the exit code. */
+/**
+ * Polls the rotation and the revocations until all have ended or the timeout expires. Returns the exit code. After a
+ * leak, that code tells whether the old password is gone. Otherwise, it also tells whether the application is up.
+ */
 export async function follow(
   services: RotateServices,
   requested: Login,
@@ -21,7 +24,10 @@ export async function follow(
   const startedAt = services.now()
   const verdicts: Verdicts = new Map()
   let progress: Progress = { is: 'unseen' }
+  let isAwaitingPods = false
   const printStep = createStepPrinter(services.print)
+  const isLeaked = revokes.length > 0
+  const hasEnded = isLeaked ? hasRotationEnded : hasRolloutEnded
 
   for (;;) {
     await updateVerdicts(services, revokes, verdicts)
@@ -29,7 +35,11 @@ export async function follow(
     const elapsedMs = services.now() - startedAt
     const hasTimedOut = elapsedMs >= timeoutMs
     // After a leak, the application is locked out until the rotation completes, so advice cannot wait.
-    printStep(progress, elapsedMs, { inFull: hasTimedOut || revokes.length > 0 })
+    printStep(progress, elapsedMs, { inFull: hasTimedOut || isLeaked })
+    if (hasRotationEnded(progress) && !hasEnded(progress) && !isAwaitingPods) {
+      services.print('the password is rotated. Waiting for each workload to have a ready pod')
+      isAwaitingPods = true
+    }
 
     const isPending = [...verdicts.values()].some(({ is }) => is === 'pending' || is === 'unchecked')
     const isOver = hasEnded(progress) && !isPending
@@ -38,7 +48,11 @@ export async function follow(
   }
 }
 
-const hasEnded = ({ is }: Progress): boolean => is === 'finished' || is === 'stopped'
+const hasRotationEnded = ({ is }: Progress): boolean => is === 'finished' || is === 'stopped'
+
+/** A rotation finishes when the old pods are gone, which can be before a new one is ready. */
+const hasRolloutEnded = ({ is, outage, hasNewOutage = false }: Progress): boolean =>
+  is === 'stopped' || (is === 'finished' && (outage === undefined || hasNewOutage))
 
 const isDone = ({ is }: Verdict): boolean => is === 'applied' || is === 'unlisted'
 
@@ -92,8 +106,10 @@ function conclude(
     printError('for the next steps, see "Unavailable replicas" in docs/operations/leaked-passwords.md')
   if (verdicts.size > 0 && progress.hasDelivered === false)
     printError(`no new password has been delivered, so the application may be locked out: ${seeStatus}`)
-  if (progress.outage) printError(`warning: ${progress.outage}`)
+  const failsForOutage = progress.is === 'finished' && progress.outage !== undefined && verdicts.size === 0
+  if (progress.outage)
+    printError(`${failsForOutage ? 'the password is rotated, but' : 'warning:'} ${progress.outage}`)
 
-  if (progress.is !== 'finished' || hasFailedRevoke) return EXIT.failed
+  if (progress.is !== 'finished' || hasFailedRevoke || failsForOutage) return EXIT.failed
   return open.length + unlisted.length > 0 ? EXIT.unconfirmed : EXIT.done
 }

@@ -18,6 +18,8 @@ export type Progress = Stage & {
   readonly routine?: RoutineStep | undefined
   /** A description of the outage, if the application is down. */
   readonly outage?: string | undefined
+  /** Whether the Login has reported an outage since the request. It does so only if that needs intervention. */
+  readonly hasNewOutage?: boolean
 }
 
 interface RoutineStep {
@@ -33,6 +35,7 @@ export const judgeProgress = (requested: Login, current: Login): Progress => ({
   hasDelivered: hasNewPassword(requested, current),
   routine: hasOutage(current) ? undefined : findRoutineStep(current),
   outage: describeOutage(current),
+  hasNewOutage: hasOutage(current) && !hasOutage(requested),
 })
 
 const MAX_NAMED_WORKLOADS = 5

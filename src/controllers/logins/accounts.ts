@@ -11,7 +11,7 @@ import { type State, state } from './status.ts'
 /** An account as one Login sees it. Most fields are copied from the Credential, and documented in `client/api.ts`. */
 export interface LoginAccount extends PasswordRef {
   readonly username: string
-  /** Undefined on a platform, or if the mint service is too old to report it. */
+  /** Undefined on a platform. */
   readonly format?: string | undefined
   readonly inFile?: boolean | undefined
   readonly address?: string | undefined

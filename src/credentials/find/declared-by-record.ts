@@ -2,6 +2,7 @@
  * Reconstructs an account from the record in its Secret. A password can outlive its declaration, so revocation uses the
  * record if the declaration is invalid or missing.
  */
+import { textAt } from '../../core/json.ts'
 import { encodeData } from '../../core/text.ts'
 import { usernameProblem } from '../../definitions/rules.ts'
 import { formats } from '../../formats/index.ts'
@@ -9,7 +10,7 @@ import type { StoredSecret } from '../../k8s/objects.ts'
 import type { Account } from '../account.ts'
 import { hasAccountLabel } from '../secret/account-secret.ts'
 import { declaredLocation, lastWrite } from '../secret/origin.ts'
-import { identifyDeclarer } from '../secret/ownership.ts'
+import { FORMAT, identifyDeclarer } from '../secret/ownership.ts'
 import { readRecord, writeRecord, writeTemplateRecord } from '../secret/record.ts'
 import { valueId, valuesAt } from '../secret/value-location.ts'
 import { accountInPlace } from './declared-by-secret.ts'
@@ -23,6 +24,9 @@ export function declaredByRecord(secret: StoredSecret, isClaimed: boolean): Acco
   const last = lastWrite(secret)
   const format = last && formats.get(last.format)
   if (!last || !format || usernameProblem(last.username)) return undefined
+  // A template's record does not say what was written, so `last.format` is a guess from the looks of the value.
+  const isOfTemplate = identifyDeclarer(secret) === 'template'
+  if (isOfTemplate && textAt(secret.metadata.annotations, FORMAT) !== format.name) return undefined
   const needsProofOfMint = isClaimed || !hasAccountLabel(secret)
   if (needsProofOfMint && !hasMintedPassword(secret)) return undefined
   // The record lacks the template, so it can only replace a value that is still in the text.
@@ -35,7 +39,7 @@ export function declaredByRecord(secret: StoredSecret, isClaimed: boolean): Acco
   const account = accountInPlace(
     { ...secret, data },
     { ...last, format, isHtpasswd: last.isHtpasswd ?? false },
-    identifyDeclarer(secret) === 'template' ? writeTemplateRecord : writeRecord,
+    isOfTemplate ? writeTemplateRecord : writeRecord,
   )
   const warning = `the account's declaration is invalid or has changed, so this replaces what was last written, a ${format.name} value in the key ${last.key}: check that the old password is rejected`
   return { ...account, warnings: [warning, ...account.warnings] }

@@ -25,6 +25,9 @@ import { suspensionWarnings } from './declared-by-definition.ts'
 import { regardingApplication } from './regarding.ts'
 import { withoutReleaseMarks } from './release-secret.ts'
 
+/** Whether an object store issues the account's keys. The Secret then has only a copy, and replacing it revokes nothing. */
+export const hasIssuedKeys = ({ spec }: CredentialTemplate): boolean => Boolean(own(spec, 'bucketAccess'))
+
 /**
  * Returns the account that a CredentialTemplate declares. `named` is the HelmRelease that the Credential's name starts
  * with.
@@ -44,7 +47,7 @@ export function declaredByTemplate(
     })
   const username = textAt(spec, 'username') ?? ''
   const format = formats.get(textAt(spec, 'format', 'name') ?? '')
-  if (own(spec, 'bucketAccess'))
+  if (hasIssuedKeys(template))
     return reject("spec.bucketAccess: an object store issues these keys; use the platform's own API")
   if (!format) return reject("spec.format.name is not a built-in format; use the platform's own API")
   if (usernameProblem(username)) return reject(`spec.username ${usernameProblem(username)}`)

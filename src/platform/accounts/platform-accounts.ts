@@ -7,9 +7,9 @@ import { readApplication } from '../../credentials/secret/application.ts'
 import { readTemplateConsent } from '../../credentials/secret/consent.ts'
 import { type DefinitionLookup, type Definitions, listKindsWithAccounts } from '../../definitions/lookup.ts'
 import type { Kube, KubeCallOptions } from '../../k8s/kube.ts'
-import type { HelmRelease, StoredSecret } from '../../k8s/objects.ts'
+import type { CredentialTemplate, HelmRelease, StoredSecret } from '../../k8s/objects.ts'
 import { type CredentialInRelease, declaredByDefinition } from './declared-by-definition.ts'
-import { declaredByTemplate } from './declared-by-template.ts'
+import { declaredByTemplate, hasIssuedKeys } from './declared-by-template.ts'
 
 interface ReadServices {
   readonly kube: Pick<Kube, 'getCredentialTemplate' | 'getHelmRelease' | 'getSecret' | 'listSecrets'>
@@ -27,11 +27,7 @@ export const createPlatformAccounts =
     ])
     return async (secret, isRevoke) => {
       if (!template.ok) return { account: template, isClaimed: false }
-      if (template.value) {
-        const account = declaredByTemplate(template.value, secret, release.ok ? release.value : undefined)
-        const templateConsent = secret && readTemplateConsent(secret, template.value)
-        return { account, isClaimed: account.ok, templateConsent }
-      }
+      if (template.value) return decideByTemplate(template.value, secret, release)
       if (!definitions.ok) return { account: definitions, isClaimed: false }
       const served = findServed(target.name, release, definitions.value, secret)
       if (!served.ok) return { account: served, isClaimed: false }
@@ -40,6 +36,17 @@ export const createPlatformAccounts =
       return { account, isClaimed: true }
     }
   }
+
+/** A revocation may fall back on the Secret if the template is invalid, but not if the Secret has only a copy of a key. */
+function decideByTemplate(
+  template: CredentialTemplate,
+  secret: StoredSecret | undefined,
+  release: Result<HelmRelease | undefined>,
+) {
+  const account = declaredByTemplate(template, secret, release.ok ? release.value : undefined)
+  const templateConsent = secret && readTemplateConsent(secret, template)
+  return { account, isClaimed: account.ok || hasIssuedKeys(template), templateConsent }
+}
 
 /**
  * Reads the HelmRelease that the Credential's name starts with. Skips the read once the cluster is known to have no

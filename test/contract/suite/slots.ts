@@ -74,6 +74,9 @@ export function slots({ tenant }: Contract): void {
       const warnings = async () => (await acme.revoke(TEAM, MEMBER)).body.status.warnings.join()
       // The warning comes from the cache of the API server.
       await expect.poll(warnings).toContain('were not revoked (1 in use)')
+      const { status } = (await acme.revoke(TEAM, MEMBER)).body
+      expect(status.notices.map(({ reason }: Anything) => reason)).toEqual(['SlotsInUse', 'NoPasswordInTeam'])
+      expect(status.notices.map(({ message }: Anything) => message)).toEqual(status.warnings)
       expect(await works(acme, minted)).toBe(true)
       await acme.revoke(TEAM, withId(minted.id))
       await expect.poll(warnings).not.toContain('in use')

@@ -107,6 +107,23 @@ export function templates({ tenant, backend }: Contract): void {
       expect(await acme.secret(WEB)).toBeUndefined()
     })
 
+    test.each([
+      ["a bucket's key", { bucketAccess: { bucketClaimName: 'a' }, format: { name: 'plaintext' } }, 'Zx9'],
+      ['a value that only looks like a password', { format: { name: 'md5' } }, '0f9'],
+      ['a value that only looks like a SHA-256 hash', { format: { name: 'blake3' } }, '0f9', 64],
+    ])('does not claim to revoke %s', async (_, spec, characters, length = 32) => {
+      const acme = await tenant()
+      const history = [{ operation: 'Mint', at: '2026-10-01T08:00:00Z', by: 'platform' }]
+      const secret = secretOf(await render(acme, spec), btoa(''.padEnd(length, characters)), history)
+      const before = await acme.admin.create(`/api/v1/namespaces/${acme.namespace}/secrets`, {
+        apiVersion: 'v1',
+        kind: 'Secret',
+        ...secret,
+      })
+      expect((await acme.revoke(WEB)).status).toBe(422)
+      expect(await acme.secret(WEB)).toEqual(before)
+    })
+
     test("gets a new id with each write, the platform's too, and can be revoked when it has become invalid", async () => {
       const acme = await tenant()
       const template = await render(acme)

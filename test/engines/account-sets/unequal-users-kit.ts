@@ -1,7 +1,6 @@
 /** An entry with two users, in a database that no other test uses. The operator has the least-privilege admin user. */
 
 import { expect } from 'vitest'
-import { UNEQUAL_USERS } from '../../../src/core/recognized-phrases.ts'
 import { visible } from '../../../src/core/text.ts'
 import type { Endpoint } from '../../../src/databases/endpoint.ts'
 import { createShop, may } from './access-kit.ts'
@@ -24,7 +23,7 @@ export async function createEntry(kit: Kit, spec: Account['spec'], changes: Part
 
   /** The warning, as the status shows it. */
   async function finding(operator = shop.operator): Promise<string | undefined> {
-    const found = (await warnings(operator)).filter((warning) => warning.includes(UNEQUAL_USERS))
+    const found = (await warnings(operator)).filter((warning) => warning.includes('are unequal'))
     expect(found.length).toBeLessThan(2)
     return found.map(visible)[0]
   }

@@ -52,7 +52,7 @@ test('a Recreate Deployment whose new pods are rejected is reported until the ad
   await kubectl(`label namespace shop ${ENFORCE}=restricted`)
 
   const { code, stderr } = await mintonce('rotate orders -n shop --wait')
-  expect([code, stderr.trim().split('\n').at(-1)]).toEqual([0, expect.stringContaining('has no ready pod')])
+  expect([code, stderr.trim().split('\n').at(-1)]).toEqual([1, expect.stringContaining('has no ready pod')])
   expect((await get('-n shop pods')).items).toEqual([])
   await messageOf(LOGIN, { type: 'Rotatable', status: 'Unknown', reason: 'DowntimeOnRestart' })
   const remedy = await expectReported('WorkloadDown', 'violates PodSecurity')

@@ -1,8 +1,8 @@
 /** What a Credential says about an account that the operator serves. */
-import { expect, test } from 'vitest'
+import { describe, expect, test } from 'vitest'
 import { ACCOUNT_SET_LABEL } from '../../../src/core/labels.ts'
-import { UNKNOWN_SESSIONS } from '../../../src/core/recognized-phrases.ts'
 import { completeView, readCredential, type StoredCredential } from '../../../src/credentials/view/view.ts'
+import type { Stored } from '../../../src/engines/engine.ts'
 import { judge } from '../../../src/engines/index.ts'
 import type { StoredSecret } from '../../../src/k8s/objects.ts'
 import type { Anything } from '../../support/kube.ts'
@@ -178,12 +178,13 @@ test('a Credential shows the code that would block its revocation, also in the m
 const notReady = (reason: string) => ({
   conditions: [{ type: 'Ready', status: 'False', reason, message: 'its words' }],
 })
-const ofTeam = (team: object) => [
+const ofTeam = (team: object, more: object = {}) => [
   {
     metadata: { name: 'orders' },
-    status: { teams: [{ credential: 'orders.analysts', state: 'Applied', ...team }] },
+    status: { teams: [{ credential: 'orders.analysts', state: 'Applied', ...team }], ...more },
   },
 ]
+const UNREACHABLE = { replicas: { unreachable: 'Refused.' } }
 const FAILED = { secretVersion: '6', state: 'Failed', message: 'a superuser' }
 
 // biome-ignore format: one row on each line
@@ -195,10 +196,10 @@ test.for<[string, readonly Anything[], RegExp | undefined, string?]>([
   ['an outage', reporting({ secretVersion: '6' }, notReady('Unreachable')), /cannot apply changes now: its words/],
   ['a user that is not in the status', reporting({ credential: 'other' }), /does not report on the user "web"/],
   ['a user that has failed', reporting(FAILED), /failure for the user "web": a superuser/],
-  ['a replica that the operator cannot reach', reporting({ secretVersion: '6', warnings: [`${UNKNOWN_SESSIONS} Refused.`] }), /cannot reach a replica/],
+  ['a replica that the operator cannot reach', reporting({ secretVersion: '6' }, UNREACHABLE), /cannot reach a replica/],
   ['a replica that lacks an earlier revocation', reporting({ secretVersion: '6', uncheckedReplicas: ['standby:5432'] }), /may still work on the replica standby:5432/],
   ['any other warning', reporting({ secretVersion: '6', warnings: ['Run: GRANT'] }), undefined],
-  ['a team whose replica the operator cannot reach', ofTeam({ warnings: [UNKNOWN_SESSIONS] }), /cannot reach a replica/, 'orders.analysts'],
+  ['a team whose replica the operator cannot reach', ofTeam({}, UNREACHABLE), /cannot reach a replica/, 'orders.analysts'],
   ['a person that the operator has yet to see', ofTeam({}), undefined, 'orders.analysts'],
   ['a team that is not in the status', ofTeam({}), /does not report/, 'orders.other'],
   ['a team that has failed', ofTeam(FAILED), /a superuser/, 'orders.analysts'],
@@ -208,6 +209,74 @@ test.for<[string, readonly Anything[], RegExp | undefined, string?]>([
   const objects = { list: async () => sets, configMap: async () => undefined, failures: [] }
   const { obstacle } = await judge({ ...stored, team }, objects)
   expect(obstacle).toEqual(expected && expect.stringMatching(expected))
+})
+
+/** Judges the Secret `orders.web.account`, with some of its properties changed. */
+function judgeWith(changes: Partial<Stored>, [set]: readonly Anything[], spec: object = {}) {
+  const { stored } = readCredential(ISSUED) as StoredCredential
+  const objects = { list: async () => [{ ...set, spec }], configMap: async () => undefined, failures: [] }
+  return judge({ ...stored, ...changes }, objects)
+}
+
+describe('beside an unlisted replica', () => {
+  const UNLISTED = { replicas: { unlisted: 1 } }
+  const POSTGRESQL = { server: { engine: 'postgresql' } }
+  const CAVEAT = /Sessions may survive on a replica/
+
+  test.each([
+    ['an account', undefined, reporting({}, UNLISTED)],
+    ['a team member', 'orders.analysts', ofTeam({ appliedVersions: '7' }, UNLISTED)],
+  ])('the revocation of %s is applied, with its own reason', async (_, team, sets) => {
+    expect(await judgeWith({ isRevoked: true, team }, sets, POSTGRESQL)).toMatchObject({
+      status: 'True',
+      reason: 'UnlistedReplicas',
+      message: expect.stringMatching(CAVEAT),
+      report: { hasUnlistedReplicas: true },
+    })
+  })
+
+  test.each([
+    ['a new password', false, '7', 'Applied'],
+    ['an unfinished revocation', true, '6', 'Pending'],
+  ])('%s keeps its reason, and has only the field', async (_, isRevoked, secretVersion, reason) => {
+    expect(await judgeWith({ isRevoked }, reporting({ secretVersion }, UNLISTED), POSTGRESQL)).toMatchObject({
+      reason,
+      message: expect.not.stringMatching(CAVEAT),
+      report: { hasUnlistedReplicas: true },
+    })
+  })
+
+  test('MariaDB has only the message, because the replica may be another reader of the binary log', async () => {
+    const mariadb = { server: { engine: 'mariadb' } }
+    const { reason, message, report } = await judgeWith({ isRevoked: true }, reporting({}, UNLISTED), mariadb)
+    expect([reason, report?.hasUnlistedReplicas]).toEqual(['Applied', undefined])
+    expect(message).toMatch(CAVEAT)
+  })
+})
+
+test('a user that stays locked is reported before the operator has seen the latest value', async () => {
+  const sets = reporting({ secretVersion: '6', state: 'Pending', staysLocked: true })
+  expect((await viewOf(ISSUED, sets)).status.staysLocked).toBe(true)
+})
+
+// biome-ignore format: one row on each line
+test.for<[string, Partial<Stored>, object, true?]>([
+  ['a listed account', {}, { accounts: [{ name: 'web' }] }],
+  ['one of the two accounts of an entry', { secretName: 'orders.web-b.account' }, { accounts: [{ name: 'web', deliverTo: 'shop/web' }] }],
+  ['a member of a listed team', { team: 'orders.analysts' }, { teams: [{ name: 'analysts' }] }],
+  ['an account without an entry', {}, { accounts: [{ name: 'other' }] }, true],
+  ['an account whose entry now has two users', {}, { accounts: [{ name: 'web', users: 2 }] }, true],
+  ['a member of a removed team', { team: 'orders.analysts' }, { accounts: [{ name: 'web' }] }, true],
+])('the spec decides whether %s is removed', async ([, changes, spec, isRemoved]) => {
+  expect((await judgeWith(changes, reporting({}), spec)).report?.isRemoved).toBe(isRemoved)
+})
+
+test("only a team's own Secret reports on the members", async () => {
+  const sets = ofTeam({ appliedVersions: '3 7', unapplied: [FAILED], mayHaveLostMembers: true })
+  const team = 'orders.analysts'
+  const ofItself = await judgeWith({ team, secretName: `${team}.account` }, sets)
+  expect(ofItself.report).toMatchObject({ reportedMembers: 3, mayHaveLostMembers: true })
+  expect((await judgeWith({ team }, sets)).report).not.toHaveProperty('reportedMembers')
 })
 
 test('a read that fails is not blamed on the AccountSet', async () => {

@@ -164,6 +164,7 @@ const adopted = {
   state: 'Applied',
   hasOtherPassword: true,
   keepsSessions: true,
+  staysLocked: true,
   uncheckedReplicas: ['standby:5432'],
   missingRights: 'This user cannot read 1 table.',
   unequalUsers: 'Only one user has a grant.',
@@ -172,8 +173,12 @@ const adopted = {
 }
 const accountSet = {
   metadata: { namespace: secret.metadata.namespace, name: 'orders' },
-  spec: { server: { clientHost: 'pooler' } },
-  status: { users: [adopted] },
+  spec: { server: { engine: 'postgresql', clientHost: 'pooler' } },
+  status: {
+    users: [adopted],
+    teams: [{ credential: 'orders.analysts', mayHaveLostMembers: true }],
+    replicas: { unlisted: 1 },
+  },
 }
 const withAccountSet = {
   getSecret: async () => ok(inAccountSet),
@@ -233,7 +238,7 @@ const EXCHANGES: readonly [string, string, RequestInit, Partial<Kube>, number][]
   ['a mint in an AccountSet', MINT, POST, withAccountSet, 201],
   ['a revoke request in an AccountSet', REVOKE, POST, withAccountSet, 201],
   ['a revoke request in a team', `${TEAM}/revoke`, POST, withTeam, 201],
-  ['a team', TEAM, byJane(), withTeam, 200],
+  ['a team', TEAM, byJane(), { ...withAccountSet, ...withTeam }, 200],
   ['a mint in a team', `${TEAM}/mint`, body({ spec: { reason: 'INC-2041' } }), withTeam, 201],
   ['a parallel mint', `${TEAM}/mint`, body({ spec: { parallel: true, reason: 'INC-2041' } }), withTeam, 201],
   ['a slot', ONE, byJane(), { getSecret: async () => ok(slot) }, 200],

@@ -1,7 +1,6 @@
 /** `mintonce rotate`, beside the real helper and the real function. `test/control-plane/leak.test.ts` adds real servers. */
 
 import { describe, expect, test } from 'vitest'
-import { UNKNOWN_SESSIONS } from '../../../../src/core/recognized-phrases.ts'
 import { CallError } from '../../../../src/k8s/client/call-error.ts'
 import type { Secret } from '../../../../src/k8s/objects.ts'
 import { LOOP_STEP } from '../../../sizes.ts'
@@ -14,6 +13,18 @@ import { ASK, LEAKED, start, WAIT } from './terminal.ts'
 const fails = (pattern: RegExp) => ({ code: 1, stderr: expect.stringMatching(pattern) })
 const refuse = (status?: number) => () => Promise.reject(new CallError('refused', status))
 const revision = (world: World) => world.login.status?.active?.revision
+
+/** An application whose restart removes the old pods and starts no new one. */
+async function startWithoutNewPods() {
+  const started = await start()
+  const { world, hooks, helper } = started
+  world.isRolloutStuck = true
+  hooks.duringPause = async () => {
+    if (world.login.status?.restarts) world.pods = []
+    await helper.reconcile()
+  }
+  return started
+}
 
 test('without flags, only requests a rotation', async () => {
   const { world, helper, run, old } = await start()
@@ -57,17 +68,29 @@ test('prints stored code that would block a revocation', async () => {
 })
 
 describe('--wait', () => {
-  test('succeeds, and ends with a warning if the restarted workload has no ready pod', async () => {
-    const { world, hooks, helper, run } = await start()
-    world.isRolloutStuck = true
-    hooks.duringPause = async () => {
-      if (world.login.status?.restarts) world.pods = []
-      await helper.reconcile()
+  test.each([
+    ['the timeout', 20_000, /^the password is rotated, but deployment\/orders has no ready pod yet/],
+    [
+      'the report of an outage',
+      600_000,
+      /^the password is rotated, but deployment\/orders has no ready pod after/,
+    ],
+  ])('fails if the restarted workload has no ready pod at %s', async (_, timeoutMs, message) => {
+    const { world, run } = await startWithoutNewPods()
+    const startedAt = world.now
+    expect(await run({ ...WAIT, timeoutMs })).toMatchObject(fails(message))
+    expect([revision(world), world.now - startedAt < 600_000]).toEqual([2, true])
+  })
+
+  test('waits for a new pod that is ready only after the rotation', async () => {
+    const { world, helper, hooks, services, run } = await startWithoutNewPods()
+    services.print = (line) => {
+      if (!line.includes('Waiting for each workload')) return
+      world.isRolloutStuck = false
+      hooks.duringPause = () => helper.reconcile()
     }
-    expect(await run(WAIT)).toMatchObject({
-      code: 0,
-      stderr: expect.stringMatching(/^warning: deployment\/orders has no ready pod yet.*$/),
-    })
+    expect(await run(WAIT)).toMatchObject({ code: 0, stderr: '' })
+    expect(world.isRolloutStuck).toBe(false)
   })
 
   test('prints each step once, and ignores a stale Ready condition', async () => {
@@ -265,26 +288,42 @@ describe('--leaked', () => {
     })
   })
 
+  test('rotates beside an unlisted replica, and then exits 3', async () => {
+    const { world, hooks, run, old } = await start()
+    hooks.editCredential = ({ status }) => Object.assign(status, { hasUnlistedReplicas: true })
+    const { code, stderr } = await run(LEAKED)
+    expect([code, world.database.works(old), revision(world)]).toEqual([3, false, 2])
+    expect(stderr).toMatch(/Sessions may survive on a replica/)
+  })
+
+  test('only warns if the workload is down at the end', async () => {
+    const { run } = await startWithoutNewPods()
+    expect(await run(LEAKED)).toMatchObject({
+      code: 0,
+      stderr: expect.stringMatching(/^warning: deployment\/orders has no ready pod/m),
+    })
+  })
+
   test('prints the warnings of a revocation', async () => {
     const { run } = await start()
     expect((await run(LEAKED)).stderr).toMatch(/^warning: db\/a: .*the old password works until/)
   })
 
-  const GAP = `${UNKNOWN_SESSIONS} The server orders-0:3306 cannot be reached.`
-  const setWith = (engine: string, user: object) => ({
+  const UNREACHABLE = { unreachable: 'The server orders-0:3306 cannot be reached.' }
+  const setWith = (engine: string, replicas: object) => ({
     metadata: { namespace: 'db', name: 'orders' },
     spec: { server: { engine } },
-    status: { users: [user] },
+    status: { replicas },
   })
 
   test.each([
-    [true, 'mariadb', { warnings: ['Another warning.', GAP] }],
-    [true, 'mysql', { message: `${GAP} The user stays locked.` }],
-    [false, 'mariadb', { warnings: ['Another warning.'] }],
-    [false, 'postgresql', { warnings: [GAP] }],
-  ])('warns of a lasting lockout (%s) if a %s AccountSet reports %j', async (warns, engine, user) => {
+    [true, 'mariadb', UNREACHABLE],
+    [true, 'mysql', UNREACHABLE],
+    [false, 'mariadb', { unlisted: 1 }],
+    [false, 'postgresql', UNREACHABLE],
+  ])('warns of a lasting lockout (%s) if a %s AccountSet reports %j', async (warns, engine, replicas) => {
     const { services, run } = await start()
-    services.logins.findAccountSetsOf = async () => [setWith(engine, user)]
+    services.logins.findAccountSetsOf = async () => [setWith(engine, replicas)]
     const { code, stderr } = await run(LEAKED)
     expect([code, /stays locked out.*\n.*orders-0:3306/.test(stderr)]).toEqual([0, warns])
   })
@@ -294,7 +333,7 @@ describe('--leaked', () => {
     const lookup = Promise.withResolvers<readonly Anything[]>()
     services.logins.findAccountSetsOf = () => lookup.promise
     hooks.duringPause = async () => {
-      if (!world.database.works(old)) lookup.resolve([setWith('mariadb', { warnings: [GAP] })])
+      if (!world.database.works(old)) lookup.resolve([setWith('mariadb', UNREACHABLE)])
       await helper.reconcile()
     }
     services.print = services.printError

@@ -9,7 +9,6 @@ import { addRestarts, MAX_RESTARTS } from '../../../../src/controllers/logins/he
 import { plan } from '../../../../src/controllers/logins/plan/plan.ts'
 import { type Delivery, readDelivery } from '../../../../src/controllers/logins/secret/secret.ts'
 import { type State, state } from '../../../../src/controllers/logins/status.ts'
-import { STAYS_LOCKED } from '../../../../src/core/recognized-phrases.ts'
 import { tidy, toTimestamp } from '../../../../src/core/text.ts'
 import type { LoginSpec, WorkloadRestart } from '../../../../src/k8s/crds/login.ts'
 import type { Anything } from '../../../support/kube.ts'
@@ -207,9 +206,9 @@ const retiredAgo = (seconds: number, ...pods: Consumer[]) => ({
   ...of(WEB, ...pods),
   accounts: [revoked('a', 'helper', changed('Revoke', seconds)), ACTIVE],
 })
-const withLockedUser = (message: string) => ({
+const withLockedUser = (message: string, staysLocked = true) => ({
   ...of(WEB, pod('new', 200)),
-  accounts: [RETIRED, { ...ACTIVE, applied: { ...PENDING.applied, message } }],
+  accounts: [RETIRED, { ...ACTIVE, staysLocked, applied: { ...PENDING.applied, message } }],
   state: state('Delivered', ''),
 })
 const overlapping = (more: Partial<LoginAccount> = {}, age = 2 * HOUR) => ({
@@ -301,7 +300,7 @@ const TABLE: Record<string, [title: string, Given, reason?: string, ...parts: st
     ['nothing delivers another', afterRevoke(), LOCKED, 'To restore service, run: mintonce rotate orders -n shop'],
     ['the engine never reports', afterRevoke(SILENT), LOCKED],
     ['only a replica is missing the revocation', afterRevoke({ ...PENDING, hasUncheckedReplicas: true }), LOCKED],
-    ['the operator cannot unlock the user', afterRevoke({ applied: { ...PENDING.applied, message: STAYS_LOCKED } }), LOCKED],
+    ['the operator cannot unlock the user', afterRevoke({ applied: PENDING.applied, staysLocked: true }), LOCKED],
     ['the engine rejects the next one', { ...afterRevoke(), state: state('EngineRefuses', 'no such role') }, LOCKED, 'no such role'],
     ['the Login waits for settleSeconds', { ...afterRevoke(), state: state('WaitingForEngine', '', { until: NOW + 1000 }) }],
     ['a restore has made a reported revocation pending again', { ...afterRevoke(PENDING), reported: LOCKED }, LOCKED],
@@ -315,11 +314,9 @@ const TABLE: Record<string, [title: string, Given, reason?: string, ...parts: st
     ['the workload takes only the host', { ...afterRevoke(), ...of(consumer('Deployment', specOf('app:1', 'host'))) }],
     ['a restart had already left it without a pod', { ...afterRevoke(), ...restarted(WEB, waiting('ImagePullBackOff')) }, LOCKED, 'because it was revoked', 'run: mintonce rotate orders -n shop'],
   ],
-  // These are the words of released operators, which may run beside this controller.
   'the revocation of the other password has left the user locked': [
     ['a replica may be writable', withLockedUser('The user stays locked, because the replica is not known to be read_only'), LOCKED, 'The user of db/b is locked', 'read_only'],
-    ['stored code could set the password', withLockedUser("The user's other password does not work either until this is over"), LOCKED],
-    ['the operator reports another problem', withLockedUser('Another operator is changing this user.')],
+    ['the operator reports another problem', withLockedUser('Another operator is changing this user.', false)],
   ],
   'a workload has served with the new password': [
     ['a bad release is starting', of(WEB, starting(100))],

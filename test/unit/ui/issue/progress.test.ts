@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest'
+import { describeWorks } from '../../../../src/ui/accounts/summary.ts'
 import { describeProgress } from '../../../../src/ui/issue/progress.ts'
 import { credential, MINTED, type Parts } from '../credential.ts'
 
@@ -38,6 +39,19 @@ test('an applied revocation reports that the old password is rejected', () => {
     label: 'The old password is rejected',
     detail: 'why',
   })
+})
+
+test('a revocation beside an unlisted replica is not shown as a success', () => {
+  const { status, ...revoked } = later({
+    password: { ...OURS, origin: 'Revoked' },
+    applied: ['True', 'UnlistedReplicas'],
+  })
+  const current = { ...revoked, status: { ...status, hasUnlistedReplicas: true } } as const
+  expect(describeProgress({ ...mint, verb: 'revoke' }, current)).toMatchObject({
+    tone: 'waiting',
+    label: 'Revoked on the primary, but sessions may survive on a replica',
+  })
+  expect(describeWorks(current)).toEqual({ tone: 'waiting', label: 'Sessions may survive' })
 })
 
 test('an account that can no longer be read is not awaited', () => {

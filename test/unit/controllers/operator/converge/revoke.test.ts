@@ -51,6 +51,7 @@ function open(
     const results: readonly UserResult[] = 'results' in answer ? answer.results : []
     return {
       results,
+      replicas: 'results' in answer ? answer.replicas : undefined,
       problem: 'problem' in answer ? answer.problem : undefined,
       took: performance.now() - start,
     }
@@ -272,7 +273,8 @@ describe('replicas', () => {
   })
 
   test('warns if a hostname resolves to fewer servers than the primary reports', async () => {
-    const { results } = await cluster({ balanced: ['10.0.0.1'] }).reconcile(user('jane', LIVE))
+    const { results, replicas } = await cluster({ balanced: ['10.0.0.1'] }).reconcile(user('jane', LIVE))
+    expect(replicas).toEqual({ unlisted: 1 })
     expect(results[0]?.warnings).toEqual([expect.stringMatching(/knows of 2 .* leads to 1/)])
   })
 
