@@ -51,7 +51,10 @@ async function startController(account: string, args: readonly string[]) {
   })
 }
 
-/** Applies the AccountSet on the server side, as GitOps tools do. That must keep an empty list. */
+/**
+ * Applies the AccountSet on the server side, as GitOps tools do. That stores an empty list, except in the request that
+ * removes the last item: Kubernetes then drops the field until the next one.
+ */
 async function applyAccountSet(shop: Shop, replicas?: readonly string[]): Promise<void> {
   const { engine, host, port, database } = server.endpoint
   const manifest = {
@@ -136,8 +139,10 @@ test('only a revocation is qualified, until the AccountSet accounts for the stan
   await expect.poll(readStatus).not.toHaveProperty('replicas')
   expect(await isAlive()).toBe(false)
 
+  await applyAccountSet(shop)
+  await expect.poll(readStatus).toHaveProperty('replicas')
   await applyAccountSet(shop, [])
-  await expect.poll(readStatus).toMatchObject({ observedGeneration: 3 })
+  await expect.poll(readStatus).toMatchObject({ observedGeneration: 4 })
   expect(JSON.stringify(await readStatus())).not.toMatch(/replica/)
   expect(await rotate('--leaked')).toMatchObject({ code: 0 })
 })
