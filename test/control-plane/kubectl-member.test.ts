@@ -10,15 +10,17 @@ import {
   setsIn,
   startAccountSetPlace,
 } from '../support/control-plane/account-set-place.ts'
+import { GROUP } from '../support/control-plane/aggregated.ts'
 import { succeed } from '../support/control-plane/stand-ins.ts'
 import { startPostgresql } from '../support/databases/postgresql.ts'
 import type { DatabaseServer } from '../support/databases/server.ts'
 import { eventually } from '../support/eventually.ts'
+import { answerJson, serve } from '../support/network/loopback.ts'
 import { codeOf } from '../support/pages/code.ts'
 import { command } from '../support/processes/command.ts'
 import { buildPlugins, type Plugins } from '../support/processes/plugins.ts'
 import { freePorts } from '../support/processes/ports.ts'
-import { bareEnv, type Running, startProgram } from '../support/processes/program.ts'
+import { bareEnv, NO_ABORT_TIMEOUT, type Running, startProgram } from '../support/processes/program.ts'
 import { installPrograms } from '../support/tools/debian.ts'
 import { logsIn, SOON } from './leak-holder.ts'
 import { serveAsPod } from './stand-in-kubelet.ts'
@@ -182,6 +184,27 @@ test('a tunnel reaches the pod of a Service without a selector', async () => {
 
   await allow('slices', '--verb=list --resource=endpointslices')
   expect(await asMaria(mint)).toMatchObject({ code: 0, stdout: '2\n' })
+})
+
+test('with --server, a member who may not read Secrets is kept from revoking in another cluster', async () => {
+  const own = JSON.parse((await asMaria('kubectl get -n db credential orders.analysts -o json')).stdout)
+  const staging = await serve((_, response) =>
+    answerJson(response, { ...own, metadata: { ...own.metadata, uid: 'of-staging' } }),
+  )
+  // On a busy machine, the comparison could run out of time.
+  const patiently = `NODE_OPTIONS='--import "${NO_ABORT_TIMEOUT}"'`
+  const revoke = `${patiently} kubectl revoke -n db orders.analysts --server=${staging.url} --token-command='echo token' --group=${GROUP}`
+  for (const [flag, why] of [
+    [`--kubeconfig=${env.KUBECONFIG}`, 'the Credential db/orders.analysts has another UID'],
+    ['--context=typo', 'cannot use the cluster of --context'],
+    ['--cluster=typo', 'cannot use the cluster of --cluster'],
+    ['--kubeconfig=/nowhere', 'cannot use the cluster of --kubeconfig'],
+  ] as const)
+    expect(await asMaria(`${revoke} ${flag}`)).toMatchObject({
+      code: 2,
+      stderr: expect.stringContaining(why),
+    })
+  expect(staging.received.filter(({ method }) => method !== 'GET')).toEqual([])
 })
 
 test('a denied tunnel names the missing permission', async () => {

@@ -63,7 +63,7 @@ export function createClusterCheck(command: Issue, { connection, calls, say }: C
       if (comparison.is === 'absent' && command.run?.forward) return undefined
       const error = toError(comparison, 'The tunnel could lead to the wrong database')
       if (comparison.is !== 'unknown') throw error
-      // Members of a team may not read Secrets. By naming a cluster, they confirm that it is the right one.
+      // Members of a team may not read Secrets, and the cluster may serve no Credentials. By naming a cluster, they confirm that it is the right one.
       return namedCluster ? undefined : error
     },
     async beforeSecret() {

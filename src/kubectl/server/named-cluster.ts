@@ -17,7 +17,8 @@ type ReadCredentials = (signal: AbortSignal) => Promise<readonly Credential[]>
 export interface NamedCluster {
   /**
    * Compares the server with the cluster, without a prompt and within three seconds, unless the command has an `earlier`
-   * result. Throws a KubectlError if they differ. Returns a warning if they are not known to be the same.
+   * result. Throws a KubectlError if they differ, or if the kubeconfig lacks what the flags name. Returns a warning if
+   * they are not known to be the same.
    */
   readonly check: (read: ReadCredentials, earlier?: Comparison) => Promise<string | undefined>
 }
@@ -38,8 +39,8 @@ const CLUSTER_FLAGS = ['context', 'cluster', 'kubeconfig']
 /** The time limit of the comparison, which must not delay a command in an emergency. */
 const LIMIT_MS = 3000
 /**
- * The maximum number of Credentials to compare. One may not be enough: if the cluster lacks that account, only another
- * account can tell the clusters apart.
+ * The maximum number of Credentials to compare. One may not be enough: if the cluster lacks that account or hides it, only
+ * another account can tell the clusters apart.
  */
 const MAX_CREDENTIALS = 5
 
@@ -49,16 +50,26 @@ export function findNamedCluster(options: Options): NamedCluster | undefined {
   const named = CLUSTER_FLAGS.filter((name) => flagValues(flags, name).length > 0)
   if (named.length === 0) return undefined
   const names = named.map((name) => `--${name}`).join(' and ')
+  const server = `${url}${options.given.url === undefined ? ' (from MINTONCE_SERVER)' : ''}`
+  const useServer = `To use this server, remove ${names}.`
+
+  function explainUnusable(error: KubectlError): never {
+    const lines = [
+      `error: cannot use the cluster of ${names}: ${causeOf(error)}. Nothing was changed.`,
+      `The requests would go to the server ${server}. ${useServer}`,
+    ]
+    throw new KubectlError(EXIT.usage, lines.join('\n'))
+  }
+
   return {
     async check(read, earlier) {
-      const comparison = earlier ?? (await compareInTime(options, read))
+      const comparison = earlier ?? (await compareInTime(options, read).catch(explainUnusable))
       if (comparison.is === 'same') return undefined
-      const server = `${url}${options.given.url === undefined ? ' (from MINTONCE_SERVER)' : ''}`
       if (comparison.is !== 'different')
         return `warning: using the server ${server}, which may not belong to the cluster of ${names}: ${comparison.why}`
       const lines = [
         `error: the server ${server} does not belong to the cluster of ${names}: ${comparison.why}. Nothing was changed.`,
-        `To use that cluster, ${describeRemoval(options)}, or name the cluster's own server. To use this server, remove ${names}.`,
+        `To use that cluster, ${describeRemoval(options)}, or name the cluster's own server. ${useServer}`,
       ]
       throw new KubectlError(EXIT.usage, lines.join('\n'))
     },
@@ -81,16 +92,22 @@ function describeRemoval({ given, env }: Options): string {
   return steps.filter(Boolean).join(' and ')
 }
 
+/** Rejects only with the KubectlError of a kubeconfig that is missing, invalid, or lacks what the flags name. */
 async function compareInTime(options: Options, read: ReadCredentials): Promise<Comparison> {
   const signal = AbortSignal.timeout(LIMIT_MS)
   try {
     return await Promise.race([compareUntilKnown(options, read, signal), whenAborted(signal)])
   } catch (error) {
-    if (signal.aborted) return { is: 'unknown', why: `the check took more than ${LIMIT_MS / 1000} seconds` }
-    // The other lines of a KubectlError are about the request, and would be mistaken for the result of the command.
-    const cause = error instanceof KubectlError ? /^error: (.*)/.exec(error.message)?.[1] : undefined
-    return { is: 'unknown', why: cause ?? 'kubectl cannot use that cluster. Check your kubeconfig' }
+    if (error instanceof KubectlError && error.exitCode === EXIT.usage) throw error
+    const why = signal.aborted ? `the check took more than ${LIMIT_MS / 1000} seconds` : causeOf(error)
+    return { is: 'unknown', why }
   }
+}
+
+/** The other lines of a KubectlError are about its request, and would be mistaken for the result of the command. */
+function causeOf(error: unknown): string {
+  const cause = error instanceof KubectlError ? /^error: (.*)/.exec(error.message)?.[1] : undefined
+  return cause ?? 'kubectl cannot use that cluster. Check your kubeconfig'
 }
 
 async function compareUntilKnown(
@@ -103,7 +120,7 @@ async function compareUntilKnown(
   let comparison: Comparison = { is: 'unknown', why: 'no Credential could be read to compare them' }
   for (const credential of credentials.slice(0, MAX_CREDENTIALS)) {
     comparison = await compareWithCluster(fetch, credential)
-    if (comparison.is !== 'absent') break
+    if (comparison.is === 'same' || comparison.is === 'different') break
   }
   return comparison
 }

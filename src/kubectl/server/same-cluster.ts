@@ -2,20 +2,21 @@
  * Checks that `--server` and the kubeconfig belong to the same cluster. A Credential has the UID of its account Secret,
  * which no other cluster has, not even one that was restored from a backup.
  */
-import type { Credential } from '../../client/client.ts'
+import { type Credential, createClient } from '../../client/client.ts'
 import type { Fetch } from '../../core/deps.ts'
 import { parseJson, textAt } from '../../core/json.ts'
 import { toMemberCredential } from '../../core/person-names.ts'
 import { METADATA_ONLY } from '../../k8s/media-types.ts'
 import { EXIT, KubectlError } from '../exit-codes.ts'
 import { BASE_URL } from '../kubectl.ts'
+import { AGGREGATED_GROUP } from './options.ts'
 
 /**
  * The result of comparing a Credential with its account Secret in the cluster of the kubeconfig.
  *
- * - `different`: the cluster has a Secret of that name with another UID.
+ * - `different`: the cluster has a Secret or a Credential of that name with another UID.
  * - `absent`: the cluster has no such Secret.
- * - `unknown`: the Secret cannot be read.
+ * - `unknown`: neither can be read.
  */
 export type Comparison =
   { readonly is: 'same' } | { readonly is: 'different' | 'absent' | 'unknown'; readonly why: string }
@@ -29,17 +30,21 @@ export interface ServerCheck {
 }
 
 /**
- * Compares the UID of a Credential with that of its account Secret in the cluster that `fetch` calls. A failed read is
- * returned as a result. Only a missing or invalid kubeconfig throws.
+ * Compares the UID of a Credential with that of its account Secret in the cluster that `fetch` calls, or with the
+ * cluster's own Credential if the Secret is forbidden. A failed read is returned as a result. Only a missing or invalid
+ * kubeconfig throws.
  */
 export async function compareWithCluster(fetch: Fetch, credential: Credential): Promise<Comparison> {
   const { namespace, uid } = credential.metadata
-  const results: Comparison[] = []
+  const results: SecretComparison[] = []
   for (const name of secretNamesOf(credential)) {
     const result = await compareSecret(fetch, { namespace, name, uid })
     if (result.is === 'same') return result
     results.push(result)
   }
+  const byCredential =
+    results.some(({ isForbidden }) => isForbidden) && (await compareCredential(fetch, credential))
+  if (byCredential) return byCredential
   // A Secret that cannot be read may be the one that matches.
   const [first] = ['unknown', 'different', 'absent'].flatMap((kind) =>
     results.filter(({ is }) => is === kind),
@@ -56,10 +61,34 @@ function secretNamesOf({ metadata: { name }, spec: { team, person, user } }: Cre
   return [...own, name].map((credential) => `${credential}.account`)
 }
 
+/**
+ * Compares a Credential with the one that the cluster's APIService serves. Returns undefined if there is none to compare,
+ * as on Knative.
+ */
+async function compareCredential(fetch: Fetch, credential: Credential): Promise<Comparison | undefined> {
+  const { namespace, name, uid } = credential.metadata
+  const read = await createClient({ baseUrl: BASE_URL, fetch, group: AGGREGATED_GROUP }).get({
+    namespace,
+    name,
+  })
+  if (!read.ok) return undefined
+  if (read.value.metadata.uid === uid) return { is: 'same' }
+  // The token and the kubeconfig may name different members, to whom a team's name shows different accounts.
+  const isSamePerson = read.value.spec.person === credential.spec.person
+  if (!isSamePerson && memberOf(read.value) !== memberOf(credential)) return undefined
+  return { is: 'different', why: `the Credential ${namespace}/${name} has another UID there` }
+}
+
+/** The member whose Secret a Credential shows. Until their first password, it shows that of the team. */
+const memberOf = ({ spec, status }: Credential): string | undefined =>
+  status.password.origin === 'NotIssued' && status.history.length === 0 ? undefined : spec.person
+
+type SecretComparison = Comparison & { readonly isForbidden?: true }
+
 async function compareSecret(
   fetch: Fetch,
   { namespace, name, uid }: { readonly namespace: string; readonly name: string; readonly uid: string },
-): Promise<Comparison> {
+): Promise<SecretComparison> {
   const secret = `the Secret ${namespace}/${name}`
   const url = `${BASE_URL}/api/v1/namespaces/${encodeURIComponent(namespace)}/secrets/${encodeURIComponent(name)}`
   try {
@@ -68,7 +97,7 @@ async function compareSecret(
     if (response.ok && found === uid) return { is: 'same' }
     if (response.ok && found) return { is: 'different', why: `${secret} has another UID than its Credential` }
     if (response.status === 404) return { is: 'absent', why: `the cluster does not have ${secret}` }
-    if (response.status === 403) return { is: 'unknown', why: `you may not get ${secret}` }
+    if (response.status === 403) return { is: 'unknown', why: `you may not get ${secret}`, isForbidden: true }
     return { is: 'unknown', why: `${secret} cannot be read (${response.status})` }
   } catch (error) {
     // The kubeconfig is missing or invalid.

@@ -6,9 +6,10 @@ import { EXIT, KubectlError } from '../../../../src/kubectl/exit-codes.ts'
 import type { PluginVerb } from '../../../../src/kubectl/flags.ts'
 import { run } from '../../../../src/kubectl/run.ts'
 import { findNamedCluster } from '../../../../src/kubectl/server/named-cluster.ts'
+import { compareWithCluster } from '../../../../src/kubectl/server/same-cluster.ts'
 import type { Anything } from '../../../support/kube.ts'
 import { answerJson, serve, temporaryFolder } from '../../../support/network/loopback.ts'
-import { member, mintedBy, TEAM, team } from '../fake-credentials.ts'
+import { credential, member, mintedBy, TEAM, team } from '../fake-credentials.ts'
 import { statusOf } from '../fake-kubectl.ts'
 
 const apiVersion = 'core.cozystack.io/v1alpha1'
@@ -30,6 +31,14 @@ const ABSENT: Cluster = () => statusOf(404, 'NotFound', 'no')
 const OTHER: Cluster = (secret) =>
   [`${TEAM}.account`, 'web.account'].includes(secret) ? withUid('other') : ABSENT(secret)
 
+/** It forbids every Secret, as for a caller who has only the roles of mintonce. */
+const withCredentials =
+  (read: Cluster): Cluster =>
+  (name) =>
+    name.endsWith('.account') ? statusOf(403, 'Forbidden', 'no') : read(name)
+const asCredential = (item: object) =>
+  Response.json({ apiVersion: 'credentials.cozystack.io/v1alpha1', kind: 'Credential', ...item })
+
 /** In `line`, SERVER stands for the server's flags. Without it, the server comes from the environment. */
 async function runPlugin(line: string, cluster: Cluster) {
   const { url, received } = await serve(({ method, url = '' }, response) => {
@@ -50,13 +59,16 @@ async function runPlugin(line: string, cluster: Cluster) {
   const [reads, said]: [Anything[], string[]] = [[], []]
   const code = await run(verb as PluginVerb, ['-n', 'db', ...args], {
     env: line.includes('SERVER') ? {} : { MINTONCE_SERVER: url, MINTONCE_TOKEN_FILE: tokenFile },
-    open: async (_flags, _needsProxy, options) => ({
-      namespace: 'db',
-      async fetch({ url }) {
-        reads.push(options)
-        return cluster(url.split('/').at(-1) ?? '')
-      },
-    }),
+    async open(flags, _needsProxy, options) {
+      if (flags.includes('--context=typo')) throw new KubectlError(EXIT.usage, 'error: no such context')
+      return {
+        namespace: 'db',
+        async fetch({ url }) {
+          reads.push(options)
+          return cluster(url.split('/').at(-1) ?? '')
+        },
+      }
+    },
     print: async () => undefined,
     say: (text) => void said.push(text),
     findStdoutProblem: () => undefined,
@@ -67,7 +79,10 @@ async function runPlugin(line: string, cluster: Cluster) {
   return { code, stderr: said.join('\n'), hasWritten: writes.length > 0, reads, url }
 }
 
-const COMMANDS = ['revoke web', 'revoke --person=jane', `revoke --everyone ${TEAM}`, 'mint web']
+/** The server stores nothing, so they must not wait. */
+const COMMANDS = ['revoke web', 'revoke --person=jane', `revoke --everyone ${TEAM}`, 'mint web'].map(
+  (command) => `${command} --wait=0`,
+)
 
 describe.each(COMMANDS)('kubectl %s', (command) => {
   test.each(['--context', '--cluster', '--kubeconfig'])('stops if %s names another cluster', async (flag) => {
@@ -92,12 +107,7 @@ describe.each(COMMANDS)('kubectl %s', (command) => {
     ['lacks the Secret', ABSENT],
     ['denies the read', () => statusOf(403, 'Forbidden', 'no')],
     ['fails', () => statusOf(503, 'ServiceUnavailable', 'no')],
-    [
-      'is not in the kubeconfig',
-      () => {
-        throw new KubectlError(EXIT.usage, 'error: no such context')
-      },
-    ],
+    ['denies the read, and serves no Credentials', withCredentials(() => new Response('', { status: 404 }))],
   ])('continues, and names the server, if the cluster %s', async (_, cluster) => {
     const { url, ...ended } = await runPlugin(`${command} --context=prod`, cluster)
     expect(ended).toMatchObject({
@@ -106,6 +116,31 @@ describe.each(COMMANDS)('kubectl %s', (command) => {
       stderr: expect.stringContaining(
         `warning: using the server ${url} (from MINTONCE_SERVER), which may not`,
       ),
+    })
+  })
+
+  test('stops if the kubeconfig lacks the context', async () => {
+    expect(await runPlugin(`${command} --context=typo`, SAME)).toMatchObject({
+      code: EXIT.usage,
+      hasWritten: false,
+      stderr: expect.stringMatching(/^error: cannot use the cluster of --context: no such context\./),
+    })
+  })
+
+  test('compares the Credentials if the Secrets are forbidden', async () => {
+    const serving = (metadata: object) =>
+      withCredentials((name) => {
+        const item = ITEMS.find((each) => each.metadata.name === name)
+        return asCredential({ ...item, metadata: { ...item.metadata, ...metadata } })
+      })
+    expect(await runPlugin(`${command} --context=prod`, serving({ uid: 'other' }))).toMatchObject({
+      code: EXIT.usage,
+      hasWritten: false,
+    })
+    expect(await runPlugin(`${command} --context=staging`, serving({}))).toMatchObject({
+      code: 0,
+      hasWritten: true,
+      stderr: expect.not.stringContaining('using the server'),
     })
   })
 
@@ -127,11 +162,43 @@ test('the error names the flags to remove if they have selected the server', asy
   expect(stderr).not.toContain('MINTONCE_SERVER')
 })
 
-test('a warning does not repeat that nothing was sent, because the command continues', async () => {
-  const { stderr } = await runPlugin('revoke web --cluster=typo', () => {
+test('stops if only a request reveals that the kubeconfig lacks the cluster', async () => {
+  const ended = await runPlugin('revoke web --cluster=typo', () => {
     throw new KubectlError(EXIT.usage, 'Nothing was sent.')
   })
-  expect(stderr).toMatch(/^warning: .* --cluster: kubectl cannot use that cluster/)
+  expect(ended).toMatchObject({
+    code: EXIT.usage,
+    hasWritten: false,
+    stderr: expect.stringMatching(/^error: .* --cluster: kubectl cannot use that cluster/),
+  })
+})
+
+describe("under a team's name, another UID", () => {
+  const shownTo = (person: string, uid: string, hasMinted: boolean) => {
+    const item = hasMinted ? member(person, TEAM) : credential(TEAM, { team: TEAM, person })
+    return { ...item, metadata: { ...item.metadata, uid } }
+  }
+
+  test.each([
+    [
+      'for the same member proves another cluster',
+      shownTo('jane', 'a', true),
+      shownTo('jane', 'b', false),
+      'different',
+    ],
+    ['of the team itself proves another cluster', team(), shownTo('root', 'b', false), 'different'],
+    [
+      'for two members proves nothing',
+      shownTo('oidc:jane', 'a', true),
+      shownTo('jane', 'b', true),
+      'unknown',
+    ],
+    ['for a member and the team proves nothing', team(), shownTo('root', 'b', true), 'unknown'],
+  ])('%s', async (_, ofServer, ofCluster, is) => {
+    const cluster = withCredentials(() => asCredential(ofCluster))
+    const fetch = async ({ url }: Request) => cluster(url.split('/').at(-1) ?? '')
+    expect(await compareWithCluster(fetch, ofServer)).toMatchObject({ is })
+  })
 })
 
 test('a command is checked before the password is minted, and not again in the cleanup', async () => {
