@@ -23,6 +23,8 @@ export interface Server {
   readonly fetch: (request: Request, timeoutMs?: number) => Promise<Response>
   /** A digest of the identity in the token. */
   readonly identify: () => string
+  /** Lets the next run of a token command use the terminal, if there is one. */
+  readonly allowSignIn: () => void
   /**
    * Whether requests pass through a tunnel into the cluster of the kubeconfig, which means that the server belongs to
    * it.
@@ -93,6 +95,7 @@ export async function connectToServer(options: ServerOptions, context: Context):
     options,
     fetch,
     identify: () => identity,
+    allowSignIn: () => tokens.allowSignIn?.(),
     isTunneled: tunnel !== undefined,
     close() {
       client.close()

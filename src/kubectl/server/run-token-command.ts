@@ -4,18 +4,20 @@ import { once } from 'node:events'
 import { isatty } from 'node:tty'
 import { codeOf } from '../../core/error-code.ts'
 import { decodeText, type Env } from '../../k8s/node-files.ts'
-import { EXIT } from '../exit-codes.ts'
+import { EXIT, SIGNALS } from '../exit-codes.ts'
 import { ServerError } from './error.ts'
+import { killTree } from './kill-tree.ts'
 
 /**
  * Which run of the token command this is. The `first` run may use the terminal. A `later` one may precede a revocation,
  * for which a canceled job has only seconds. It has its own process group, so the signal that cancels the job does not
- * end it. If the caller is unattended, even its first run counts as `later`.
+ * end it. If the caller is unattended, even its first run counts as `later`. An `attended` run is a later one
+ * that may use the terminal, because its user has just ended a session.
  */
-export type Run = 'first' | 'later'
+export type Run = 'first' | 'later' | 'attended'
 
 /** The time limit for each kind of run. It is long in a terminal, because a person may have to sign in with a browser. */
-const LIMIT_SECONDS = { inTerminal: 300, first: 30, later: 5 }
+const LIMIT_SECONDS = { inTerminal: 300, first: 30, later: 5, attended: 5 }
 const MAX_OUTPUT_KIB = 64
 /** How long to keep reading after the shell has exited. A background process may keep the pipe open forever. */
 const LINGER_MS = 500
@@ -25,7 +27,7 @@ const LINGER_MS = 500
  * nor its output.
  */
 export async function runTokenCommand(command: string, env: Env, run: Run): Promise<string> {
-  const usesTerminal = run === 'first' && (isatty(0) || isatty(2))
+  const usesTerminal = run !== 'later' && (isatty(0) || isatty(2))
   // On Windows, a detached process gets its own console window.
   const detached = !usesTerminal && process.platform !== 'win32'
   // Standard input may be meant for the user's own command, and standard error may lead to a log.
@@ -36,15 +38,22 @@ export async function runTokenCommand(command: string, env: Env, run: Run): Prom
   let problem: string | undefined
   function kill(): void {
     child.stdout.destroy()
-    try {
-      if (child.pid !== undefined) process.kill(detached ? -child.pid : child.pid, 'SIGKILL')
-    } catch {
-      // It has exited already.
-    }
+    // The id of a process that has exited may be reused, unless its group still exists.
+    const isRunning = child.exitCode === null && child.signalCode === null
+    if (child.pid !== undefined && (detached || isRunning)) killTree(child.pid, detached)
   }
   function abandon(why: string): void {
     problem ??= why
     kill()
+  }
+  function onSignal(signal: NodeJS.Signals): void {
+    const isFatal = process.listenerCount(signal) === 1
+    // A session that outlives the signal still needs the token of an unattended run, to revoke.
+    if (isFatal || usesTerminal) abandon(`was interrupted (${signal})`)
+    if (!isFatal) return
+    // Let the signal end this process, as it would have without a listener.
+    process.off(signal, onSignal)
+    process.kill(process.pid, signal)
   }
   child.stdout.on('data', (chunk: Buffer) => {
     output = Buffer.concat([output, chunk])
@@ -58,6 +67,7 @@ export async function runTokenCommand(command: string, env: Env, run: Run): Prom
   const timer = setTimeout(abandon, seconds * 1000, `did not finish within ${seconds} seconds${advice}`)
   child.once('exit', () => setTimeout(() => child.stdout.destroy(), LINGER_MS).unref())
   process.once('exit', kill)
+  for (const signal of SIGNALS) process.prependListener(signal, onSignal)
 
   try {
     const [code, signal] = await once(child, 'close')
@@ -67,6 +77,7 @@ export async function runTokenCommand(command: string, env: Env, run: Run): Prom
   } finally {
     clearTimeout(timer)
     process.off('exit', kill)
+    for (const signal of SIGNALS) process.off(signal, onSignal)
   }
   if (problem !== undefined) throw new ServerError(EXIT.forbidden, `the token command ${problem}`)
   return decodeText(output)

@@ -39,6 +39,7 @@ export async function openTokenCommand(
   const { MINTONCE_TOKEN_COMMAND: _, ...ownEnv } = env
   const obtain = async (run: Run) => toToken(await runTokenCommand(command, ownEnv, run))
   let current = await obtain(isUnattended ? 'later' : 'first')
+  let nextRun: Run = 'later'
   let failure: string | undefined
   let renewing: Promise<void> | undefined
 
@@ -47,8 +48,11 @@ export async function openTokenCommand(
    * revocation should try.
    */
   async function runAgain(): Promise<void> {
+    const run = nextRun
+    // A user who cancels the sign-in is not asked again.
+    nextRun = 'later'
     try {
-      const next = await obtain('later')
+      const next = await obtain(run)
       if (isOtherIdentity(current.text, next.text))
         throw noToken('printed a token for another identity than at first')
       current = next
@@ -73,6 +77,9 @@ export async function openTokenCommand(
     flag: '--token-command',
     get: async () => (Date.now() < current.renewAt ? current.text : renew()),
     replace: async (rejected) => (rejected === current.text ? renew() : current.text),
+    allowSignIn() {
+      nextRun = 'attended'
+    },
     describeFailure: () => failure,
   }
 }

@@ -12,6 +12,8 @@ export interface TokenSource {
   readonly get: () => Promise<string>
   /** Tries once to get another token in place of one that the mint service has rejected. May return the same token. */
   readonly replace?: (rejected: string) => Promise<string>
+  /** Lets the next renewal use the terminal. */
+  readonly allowSignIn?: () => void
   /** Why the last attempt to renew the token has failed, if it has. */
   readonly describeFailure?: () => string | undefined
 }
