@@ -7,24 +7,14 @@ import { parseServiceHost } from '../core/service-host.ts'
 import { type Forward, type Route, routeToService } from '../k8s/node-route.ts'
 import type { Calls } from './calls.ts'
 import type { Issue } from './command-line.ts'
-import { KubectlError } from './exit-codes.ts'
 import { BASE_URL, type Kubectl } from './kubectl.ts'
+import { tryMinting } from './trial.ts'
 
 /** How to reach the server of an account. Both a Credential spec and a mint response have these fields. */
 export type Location = Pick<Issued['status'], 'address' | 'tls' | 'tunnel'>
 
-/**
- * Gets the location from a dry run, which shows it to everyone who may mint. Throws a KubectlError if minting would
- * fail.
- */
-export async function askForLocation(
-  { force, parallel, expirationSeconds, timeoutMs }: Issue,
-  calls: Calls,
-): Promise<Location> {
-  const trial = await calls.issue('mint', { dryRun: true, force, parallel, expirationSeconds }, timeoutMs)
-  if (!trial.ok) throw new KubectlError(trial.code, trial.lines.join('\n'))
-  return trial.value.status
-}
+/** Gets the location from a dry run. Throws a KubectlError if minting would fail. */
+export const askForLocation = (command: Issue, calls: Calls): Promise<Location> => tryMinting(command, calls)
 
 /**
  * Returns the route through the account's tunnel, or else to the Service in its address. Returns undefined to connect

@@ -16,6 +16,7 @@ import { codeOf } from '../core/error-code.ts'
 import { type TlsWithFile, toolOptions } from '../core/tls-options.ts'
 import type { Environment } from './address-options.ts'
 import { EXIT, KubectlError } from './exit-codes.ts'
+import { findMysqlHosts, findPostgresqlHosts } from './named-hosts.ts'
 import { withoutOuterSettings } from './nesting.ts'
 
 interface ConnectionDetails {
@@ -43,6 +44,8 @@ interface Program {
   readonly rejects?: RegExp
   /** Arguments with which the user configures the program. It is then treated like a program without an entry. */
   readonly unless?: RegExp
+  /** Returns the hosts that the user's arguments name. They replace the account's host, but not its port. */
+  readonly findHosts?: (name: string, args: readonly string[]) => readonly string[]
   /** Whether the account's TLS settings cannot be passed to the program. */
   readonly ignoresTls?: true
 }
@@ -64,6 +67,7 @@ const ANY: Omit<Program, 'names'> = {
     ...(database && { [`${prefix}NAME`]: database, PGDATABASE: database }),
     ...(tls && { [`${prefix}SSLMODE`]: tls.mode, [`${prefix}SSLROOTCERT`]: tls.caFile }),
   }),
+  findHosts: findPostgresqlHosts,
 }
 
 const MYSQL: Omit<Program, 'names'> = {
@@ -85,6 +89,7 @@ const MYSQL: Omit<Program, 'names'> = {
       // Only the interactive client has this option.
       ...(database ? [`[mysql]\ndatabase=${optionValue(database)}\n`] : []),
     ].join('\n'),
+  findHosts: findMysqlHosts,
 }
 
 /** Detects whether a client belongs to MySQL or MariaDB. The name is not enough: on Debian, `mysql` is MariaDB's client. */
@@ -175,6 +180,10 @@ export function prepareProgram([name = '', ...args]: readonly string[], prefix: 
     }
   }
 }
+
+/** Returns the hosts that the arguments of a command name, if the plugin knows its program. */
+export const findNamedHosts = ([name = '', ...args]: readonly string[]): readonly string[] =>
+  findProgram(name, args).findHosts?.(name, args) ?? []
 
 function findProgram(name: string, args: readonly string[]): Omit<Program, 'names'> {
   const program = PROGRAMS.find(

@@ -137,6 +137,8 @@ async function start(
   }
 }
 
+const MINTED =
+  'Warning: suspended\nThe password expires at later, or when the command exits. For more time, set --ttl.\n'
 const TUNNEL = ['--forward=pod/db:5432', '--', 'sh', '-c', "trap '' INT; echo $PGPORT > running; read line"]
 
 async function open(port: number) {
@@ -174,7 +176,7 @@ test('a command with many connections and a Ctrl-C starts three kubectl processe
   expect(much.equals(await buffer((await open(at)).socket.end(much)))).toBe(true)
 
   child.stdin.end('\n')
-  expect(await result).toEqual({ code: 0, stdout: '', stderr: 'Warning: suspended\n' })
+  expect(await result).toEqual({ code: 0, stdout: '', stderr: MINTED })
   expect(server.api.writes).toEqual(BOTH)
   // Only a gateway's path needs `version`.
   expect((await lines('started')).toSorted()).toEqual(['config', 'proxy', 'version'])
@@ -218,7 +220,7 @@ test('with --request-timeout, an ordinary kubectl logs in first, and prompts onc
   const { result, lines } = await start(await startServer(), ['--request-timeout=5m', '--', 'true'], {
     login: `echo $VERB >> verbs; [ -e cached ] || { ${prompt}; }`,
   })
-  expect(await result).toEqual({ code: 0, stdout: '', stderr: 'get prompts\nWarning: suspended\n' })
+  expect(await result).toEqual({ code: 0, stdout: '', stderr: `get prompts\n${MINTED}` })
   expect(await lines('verbs')).toEqual(['get', 'proxy'])
 })
 
@@ -271,7 +273,7 @@ test('a token may expire during the command: open connections stay, new ones wor
   await older.ask()
   await expire('third')
   child.stdin.end('\n')
-  expect(await result).toEqual({ code: 0, stdout: '', stderr: 'Warning: suspended\n' })
+  expect(await result).toEqual({ code: 0, stdout: '', stderr: MINTED })
   expect(server.api.writes).toEqual(BOTH)
   await leavesNothing()
 })

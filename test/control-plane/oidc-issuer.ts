@@ -1,4 +1,5 @@
 import { readFile } from 'node:fs/promises'
+import type { RequestListener } from 'node:http'
 import { createServer, type Server } from 'node:https'
 import type { AddressInfo } from 'node:net'
 import { exportJWK, generateKeyPair, type JWK, SignJWT } from 'jose'
@@ -13,8 +14,11 @@ export interface OidcIssuer {
   readonly stop: () => void
 }
 
-/** Discovery and one key, over TLS that only the cluster's CA vouches for. */
-export async function startIssuer(plane: Pick<ControlPlane, 'serverCertificateFor'>): Promise<OidcIssuer> {
+/** Discovery and one key, over TLS that only the cluster's CA vouches for. `signIn` serves the authorization and token endpoints. */
+export async function startIssuer(
+  plane: Pick<ControlPlane, 'serverCertificateFor'>,
+  signIn?: RequestListener,
+): Promise<OidcIssuer> {
   const { certFile, keyFile } = await plane.serverCertificateFor(['localhost'])
   const { privateKey, publicKey } = await generateKeyPair('ES256')
   const key = { ...(await exportJWK(publicKey)), kid: 'one', alg: 'ES256', use: 'sig' }
@@ -22,7 +26,13 @@ export async function startIssuer(plane: Pick<ControlPlane, 'serverCertificateFo
   const server: Server = createServer(
     { cert: await readFile(certFile), key: await readFile(keyFile) },
     (request, response) => {
-      const body = request.url === '/keys' ? { keys } : { issuer: url, jwks_uri: `${url}/keys` }
+      if (signIn && /^\/(authorize|token)/.test(request.url ?? '')) return signIn(request, response)
+      const endpoints = signIn && {
+        authorization_endpoint: `${url}/authorize`,
+        token_endpoint: `${url}/token`,
+        id_token_signing_alg_values_supported: [key.alg],
+      }
+      const body = request.url === '/keys' ? { keys } : { issuer: url, jwks_uri: `${url}/keys`, ...endpoints }
       response.setHeader('content-type', 'application/json').end(JSON.stringify(body))
     },
   )

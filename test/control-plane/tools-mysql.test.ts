@@ -80,6 +80,13 @@ describe.each([MYSQL, MARIADB])('$name', ({ startServer, reloadTls, findBins, ad
     expect(await readDump()).toContain('laptop')
   })
 
+  test('a client that names another host is not started, but an argument may look like one', async () => {
+    const { attempt, run } = await openLaptop()
+    const mysql = adapt('kubectl mint -n db orders.jane -- mysql -N')
+    expect(await attempt(`${mysql}h ${HOST} -e 'SELECT 1'`)).toMatchObject({ code: 2, stdout: '' })
+    expect(await run(`${mysql} --prompt -h -e 'SELECT 1'`)).toBe('1\n')
+  })
+
   test('a second owner can restore a view only without its DEFINER', async () => {
     const { attempt, run } = await openLaptop()
     await run(

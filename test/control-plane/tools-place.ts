@@ -45,8 +45,8 @@ export async function startToolsPlace({ endpoint }: DatabaseServer) {
     [join(plugins.bin, 'mintonce'), 'operator', `--kubeconfig=${place.kubeconfig}`, '--port=0'],
     { ready: /"event":"started"/, env: { MINTONCE_LISTEN_ADDRESS: HOST } },
   )
-  const awaitReady = (namespace: string) =>
-    succeed(plane, ['-n', namespace, 'wait', '--for=condition=Ready', '--timeout=2m', 'accountset/orders'])
+  const awaitReady = (namespace: string, name = 'orders') =>
+    succeed(plane, ['-n', namespace, 'wait', '--for=condition=Ready', '--timeout=2m', `accountset/${name}`])
   const addTeams = (teams: readonly object[]) =>
     admin.change(`${setsIn('db')}/orders`, ({ spec }) => {
       spec.teams = [...(spec.teams ?? []), ...teams]
@@ -115,6 +115,8 @@ export async function startToolsPlace({ endpoint }: DatabaseServer) {
       const readLine = async (): Promise<string | undefined> => (await lines.next()).value
       async function stop(): Promise<void> {
         child.kill('SIGTERM')
+        // A command that has outlived its plugin still has the pipes.
+        child.stdin.destroy()
         await closed
       }
       onTestFinished(stop)

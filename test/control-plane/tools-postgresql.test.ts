@@ -4,6 +4,7 @@ import { join } from 'node:path'
 import pg from 'pg'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { parse } from 'yaml'
+import { EXPIRES_LABEL } from '../../src/credentials/secret/expiry-time.ts'
 import { installPostgresql, startPostgresql } from '../support/databases/postgresql.ts'
 import { type DatabaseServer, HOST, newPassword, type Rows } from '../support/databases/server.ts'
 import { codeOf } from '../support/pages/code.ts'
@@ -17,6 +18,7 @@ import {
 } from './tools-place.ts'
 
 const ME = { user: 'me', password: newPassword() }
+const DAY_MS = 24 * 60 * 60_000
 
 let place: ToolsPlace
 let production: DatabaseServer
@@ -70,7 +72,7 @@ const openLaptop = async (...bins: readonly string[]) =>
 test('production rejects plaintext, and its certificate does not name the tunnel', async () => {
   await expect(production.connect(ME.user, ME.password)).rejects.toThrow('no encryption')
   const { attempt } = await openLaptop()
-  const { stderr } = await attempt(`kubectl mint -n db orders.jane -- psql -h ${HOST} -c 'SELECT 1'`)
+  const { stderr } = await attempt(`kubectl mint -n db orders.jane -- sh -c 'psql -h ${HOST} -c SELECT'`)
   expect(stderr).toContain(`does not match host name "${HOST}"`)
 })
 
@@ -81,16 +83,30 @@ test('the pipe outside the command copies production to the local server', async
   expect(await query(local, 'TABLE copied')).toEqual([{ item: 'real' }])
 })
 
-test('pg_restore -h localhost inside the command overwrites production, as the page warns', async () => {
-  const { run } = await openLaptop()
+test('a tool that names localhost is not started, because it would overwrite production', async () => {
+  const { attempt, run } = await openLaptop()
   await createInProduction('inherited')
   await run(codeOf('#tools-pg-dump'))
   await query(production, 'DELETE FROM inherited')
   // verify-full would reject the name localhost.
-  const restore = 'pg_restore --clean --no-privileges -t inherited -h localhost -d app app.dump'
-  await run(`PGSSLMODE=verify-ca kubectl mint -n db orders.dba -- sh -c '${restore}'`)
-  expect(await query(production, 'TABLE inherited')).toEqual([{ item: 'real' }])
+  const mint = 'PGSSLMODE=verify-ca kubectl mint -n db orders.dba --'
+  const restore = 'pg_restore --clean --no-privileges -t inherited app.dump'
+  const servers = ['-h localhost -d app', '-chlocalhost -d app', '--ho localhost -d app']
+  for (const server of [...servers, '-d postgresql://localhost/app', '-d "host=localhost dbname=app"']) {
+    expect(await attempt(`${mint} ${restore} ${server}`)).toMatchObject({ code: 2 })
+    expect(await query(production, 'TABLE inherited')).toEqual([])
+
+    // The plugin cannot see inside a script.
+    await run(`${mint} sh -c '${restore} ${server}'`)
+    expect(await query(production, 'DELETE FROM inherited RETURNING item')).toEqual([{ item: 'real' }])
+  }
   expect(await serversWith('inherited')).toEqual(['production'])
+})
+
+test("a tool may name the account's own host, and have a value that looks like a host", async () => {
+  const { run } = await openLaptop()
+  const psql = `psql -h orders.db.svc -XAt -F -h --set host=localhost -c 'SELECT 1, inet_server_port()'`
+  expect(await run(`kubectl mint -n db orders.jane -- ${psql}`)).toBe(`1-h${production.endpoint.port}\n`)
 })
 
 test('an owner restores the dump of a reader into production', async () => {
@@ -147,6 +163,42 @@ test("a nested command verifies its server with its own CA, unless the user's va
   const ownCa = `env PGSSLROOTCERT=${production.authority.certFile}`
   for (const script of [`${ownCa} ${outer} ${inner}`, `${outer} ${ownCa} ${inner}`])
     expect((await attempt(script)).stderr).toContain('certificate verify failed')
+})
+
+test('a nested command does not connect in plaintext if the user has repeated the mode of the outer one', async () => {
+  await place.createNamespace('plain', local.endpoint)
+  await place.createSet('plain', 'plain', [{ name: 'report' }], { clientTLS: { mode: 'disable' } })
+  await place.createNamespace('encrypted', local.endpoint)
+  await place.createSet('encrypted', 'encrypted', [{ name: 'report' }], { clientTLS: { mode: 'require' } })
+  for (const name of ['plain', 'encrypted']) await place.awaitReady(name, name)
+  const { attempt } = await openLaptop()
+  const hasTls = `psql -XAtc 'SELECT ssl FROM pg_stat_ssl WHERE pid = pg_backend_pid()'`
+  const nest = async (env: string) => {
+    const inner = `kubectl mint -n plain plain.report -- ${hasTls}`
+    return (await attempt(`kubectl mint -n encrypted encrypted.report -- env ${env} ${inner}`)).stdout
+  }
+  expect([await nest('PGSSLMODE=require'), await nest('-u PGSSLMODE')]).toEqual(['t\n', 'f\n'])
+})
+
+test('the password of a killed plugin expires, although the account has no limit', async () => {
+  const { start } = await openLaptop()
+  const command = start(`kubectl mint -n db orders.web -- sh -c 'echo $PGUSER $PGPASSWORD $PPID; exec cat'`)
+  const [user = '', password = '', plugin] = (await command.readLine())?.split(' ') ?? []
+  const logsIn = () => query(production, 'SELECT', { user, password }).then(Boolean, () => false)
+  process.kill(Number(plugin), 'SIGKILL')
+  expect(await logsIn()).toBe(true)
+
+  const read = await place.mintonce.get({ namespace: 'db', name: 'orders.web' })
+  const { at = '', expiresAt = '' } = read.ok ? read.value.status.password : expect.unreachable()
+  expect(Date.parse(expiresAt) - Date.parse(at)).toBe(DAY_MS)
+  expect(command.stderr()).toContain(`${expiresAt}, or when the command exits. For more time, set --ttl.`)
+
+  // In place of waiting for a day, this moves the stored expiry time to the time of minting.
+  await place.admin.change('/api/v1/namespaces/db/secrets/orders.web.account', ({ metadata }) => {
+    metadata.annotations = JSON.parse(JSON.stringify(metadata.annotations).replaceAll(expiresAt, at))
+    metadata.labels[EXPIRES_LABEL] = `${Date.parse(at) / 1000}`
+  })
+  await expect.poll(logsIn, { interval: 1000 }).toBe(false)
 })
 
 test('a password command borrows the held password, and -o password gets a warning', async () => {

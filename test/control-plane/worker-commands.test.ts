@@ -315,19 +315,19 @@ describe('a command that outlasts its token', () => {
     const WORK = `printenv PGUSER PGPASSWORD; while ${isAccepted}; do sleep 2; done`
     const { code, stdout, stderr } = await inShell(script, { COMMAND: tokenCommand, WORK })
     const [username = '', password = ''] = stdout.split('\n')
-    expect([code, username], stderr).toEqual([0, expect.stringMatching(/^ada_analysts_/)])
+    expect(username, stderr).toMatch(/^ada_analysts_/)
     expect(stderr).not.toContain('secret-of-the-command')
-    return { stderr, works: await site.canLogIn({ username, password }) }
+    return { code, stderr, works: await site.canLogIn({ username, password }) }
   }
 
   test('is revoked with a new token', async () => {
-    const { stderr, works } = await outlast(`cat ${await tokenOf('ada@example.org')}`)
-    expect([works, stderr]).toEqual([false, expect.not.stringMatching(/error|warning/)])
+    const { code, stderr, works } = await outlast(`cat ${await tokenOf('ada@example.org')}`)
+    expect([code, works, stderr]).toEqual([0, false, expect.not.stringMatching(/error|warning/)])
   })
 
   test('says why it is not revoked if the token command fails', async () => {
-    const { stderr, works } = await outlast('echo secret-of-the-command >&2; exit 4')
-    expect(works).toBe(true)
+    const { code, stderr, works } = await outlast('echo secret-of-the-command >&2; exit 4')
+    expect([code, works]).toEqual([8, true])
     expect(stderr).toMatch(/failed \(exit code 4\).*REVOCATION FAILED.*--token-command=TOKEN_COMMAND/s)
   })
 })

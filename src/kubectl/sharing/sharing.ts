@@ -32,7 +32,7 @@ export interface Sharing {
   /** Tells the account's other commands about this one. */
   readonly join: (obtained: Obtained) => Promise<void>
   /** Stops lending the password and calls `finish`. For a team member, new commands wait until `finish` returns. */
-  readonly leave: (finish: (leaving: Leaving) => Promise<void>) => Promise<void>
+  readonly leave: <T>(finish: (leaving: Leaving) => Promise<T>) => Promise<T>
 }
 
 /** The implementation that shares nothing. It is used for a parallel password, which belongs to one command. */
@@ -99,7 +99,7 @@ export function createSharing(credential: Credential | undefined, context: Conte
     },
     async leave(finish) {
       const unlock = await lock()
-      await finish((await leaveTerminals?.()) ?? ALONE).finally(unlock)
+      return finish((await leaveTerminals?.()) ?? ALONE).finally(unlock)
     },
   }
 }

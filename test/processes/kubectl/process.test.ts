@@ -148,7 +148,7 @@ test('without kubectl, the plugins mint, wait, complete and revoke against `mint
     code: 0,
     stdout: 'default\n',
     stderr: expect.stringMatching(
-      /expires at .*may still work\. The revocation is stored, but mintonce cannot tell/s,
+      /expires at .*may still work\. The change is stored, but mintonce cannot tell/s,
     ),
   })
   const completed = await run('complete-mint', 'ord', `--import '${NO_ABORT_TIMEOUT}'`)

@@ -33,6 +33,9 @@ const PATRONI: Readonly<Record<string, object>> = {
   'patroni-1': { metadata: { name: 'patroni-1' }, spec: { containers: [] }, status: { phase: 'Running' } },
 }
 
+/** Left out of every result. test/unit/kubectl/session.test.ts checks it. */
+const EXPIRY_NOTICE = /^The password expires at .* set --ttl\.\n/m
+
 async function start(args: readonly string[], api = account(), env: Record<string, string> = {}) {
   const server = createServer(async (request, response) => {
     const object = PATRONI[request.url?.split('?')[0]?.split('/').at(-1) ?? '']
@@ -52,6 +55,7 @@ async function start(args: readonly string[], api = account(), env: Record<strin
       *svc/patroni*) echo "error: invalid service 'patroni': Service is defined without a selector" >&2; exit 1;;
       *) echo "$@" > forwarded; exec '${process.execPath}' forward.cjs;;
     esac`,
+    psql: 'echo "$@"',
     mariadb: 'echo "$@"; cat /dev/fd/3',
     'redis-cli': 'echo "$@" $REDISCLI_AUTH',
   }
@@ -73,7 +77,12 @@ async function start(args: readonly string[], api = account(), env: Record<strin
     await expect.poll(() => read('running')).toMatch(/\n$/)
     return read('running')
   }
-  return { child, cwd, read, running, result: ended(child).then((end) => ({ ...end, writes: api.writes })) }
+  const result = ended(child).then((end) => ({
+    ...end,
+    stderr: end.stderr.replace(EXPIRY_NOTICE, ''),
+    writes: api.writes,
+  }))
+  return { child, cwd, read, running, result }
 }
 
 const session = async (...args: Parameters<typeof start>) => (await start(...args)).result
@@ -160,6 +169,8 @@ test.each([
   ['no permission to read', ['--', 'true'], 'get', 3, 'Add --ttl or --keep'],
   ['no permission to revoke', ['--', 'true'], 'revoke', 3, 'Add --ttl or --keep'],
   ['no permission to mint', ['--forward=svc/db:1', '--', 'true'], 'mint', 3, 'no mint'],
+  ['a host beside a tunnel', ['--forward=svc/db:1', '--', 'psql', '-hlocalhost'], '-', 2, 'name a server'],
+  ['a host and --keep', ['--keep', '--forward=svc/db:1', '--', 'mariadb', '-hdb'], 'get', 2, 'name a server'],
   ['a dry run', ['--forward=svc/db:1', '--dry-run=server', '--', 'false'], '-', 0, ''],
 ])('nothing is minted with %s', async (_what, args, forbidden, code, says) => {
   expect(await session(args, forbids(forbidden))).toMatchObject({
@@ -207,9 +218,15 @@ describe('the revocation', () => {
 
   test('prints the command to run if it fails', async () => {
     const api = account((call) => (call === 'revoke' ? 401 : undefined))
-    expect((await session(['--as=a b', '--', 'true'], api)).stderr).toMatch(
-      /REVOCATION FAILED.*\n {2}kubectl revoke web -n default '--as=a b'\n$/,
-    )
+    expect(await session(['--as=a b', '--', 'true'], api)).toMatchObject({
+      code: 8,
+      stderr: expect.stringMatching(/REVOCATION FAILED.*\n {2}kubectl revoke web -n default '--as=a b'\n$/),
+    })
+  })
+
+  test('does not hide the exit code of a failed command if it fails too', async () => {
+    const api = account((call) => (call === 'revoke' ? 401 : undefined))
+    expect((await session(sh('exit 42'), api)).code).toBe(42)
   })
 
   test('follows a wait that fails', async () => {
@@ -240,6 +257,7 @@ describe('the revocation', () => {
     })
     const { child, result } = await start(['--wait=1h', '--', 'true'], api)
     expect(await result).toMatchObject({
+      code: 8,
       stderr: expect.stringMatching(/may still work\. .* was interrupted\n$/),
       writes: BOTH,
     })
@@ -378,6 +396,25 @@ describe('an account with an address', () => {
     expect(await read('forwarded')).toMatch(/^(?=.*svc\/orders)(?=.*[= ]db\b)(?=.*:5432)/)
   })
 
+  test.each([
+    ['its own host through a tunnel', 'postgresql://orders.db.svc/app', 'orders.db.svc'],
+    ['any host without a tunnel', 'postgresql://db.example.org/app', 'replica.example.org'],
+  ])('lets a tool name %s', async (_, address, host) => {
+    expect(await session(['--', 'psql', '-h', host], at(address))).toMatchObject({
+      code: 0,
+      stdout: `-h ${host}\n`,
+    })
+  })
+
+  test('does not repeat a connection string that names another host', async () => {
+    const args = ['--', 'psql', 'postgresql://me:private@localhost/app']
+    expect(await session(args, at('postgresql://orders.db.svc/app'))).toMatchObject({
+      code: 2,
+      stderr: expect.not.stringContaining('private'),
+      writes: [],
+    })
+  })
+
   test('forwards its options, and reports those that it cannot forward', async () => {
     expect(
       await session(sh('echo $PGSSLMODE'), at('postgresql://db.example.org?sslmode=require&keepalives=1')),
@@ -419,7 +456,7 @@ describe('an account with a CA', () => {
   })
 })
 
-test('removing the account from its AccountSet during the command is not reported as a failed revocation', async () => {
+test('a Credential that disappears during the command leaves the password in doubt', async () => {
   const api: ReturnType<typeof account> = account((call) =>
     call === 'get' && api.writes.length > 0 ? 404 : undefined,
   )
@@ -427,5 +464,5 @@ test('removing the account from its AccountSet during the command is not reporte
     ['--wait=0', '--', 'true'],
     Object.assign(api, { accountSet: 'orders' }),
   )
-  expect([code, stderr]).toEqual([0, expect.stringMatching(/^Nothing was revoked: .* AccountSet orders/)])
+  expect([code, stderr]).toEqual([8, expect.stringMatching(/^Nothing was revoked: .* AccountSet orders/)])
 })

@@ -16,8 +16,8 @@ import { builtFile } from '../../support/tools/own-build.ts'
 
 const TEAM_WARNING = '299 - "only your password has ended: kubectl revoke --everyone web ends all"'
 
-async function machine() {
-  const api = Object.assign(account(), { accountSet: 'orders' })
+async function machine(refuse?: Parameters<typeof account>[0]) {
+  const api = Object.assign(account(refuse), { accountSet: 'orders' })
   const server = createServer(async (request, response) => {
     const [code, body] = api.respond(request.url ?? '', JSON.parse((await text(request)) || '{}').spec)
     const headers = request.url?.endsWith('/revoke') ? { Warning: TEAM_WARNING } : {}
@@ -52,7 +52,7 @@ async function machine() {
 
 test('only the last command revokes, also the password of one that was killed', async () => {
   const { api, start } = await machine()
-  const [first, second, killed] = [await start('--ttl=1h'), await start('--ttl=1h'), await start('--ttl=1h')]
+  const [first, second, killed] = [await start('--ttl=1h'), await start(), await start()]
   killed.child.kill('SIGKILL')
   await once(killed.child, 'exit')
 
@@ -70,7 +70,7 @@ test('only the last command revokes, also the password of one that was killed', 
 })
 
 test('a password without an expiry time is revoked immediately', async () => {
-  const { api, start } = await machine()
+  const { api, start } = await machine((_, spec) => (spec?.expirationSeconds > 3600 ? 422 : undefined))
   await start('--ttl=1h')
   await (await start()).end()
   expect(api.writes).toEqual(['mint', 'mint', 'revoke'])

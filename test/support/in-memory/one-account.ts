@@ -5,7 +5,7 @@ const apiVersion = 'credentials.cozystack.io/v1alpha1'
 const metadata = { name: 'web', namespace: 'default', uid: 'u' }
 
 /** `refuse` sees each call before it is served, and may return a status code. */
-export function account(refuse: (call: string) => number | undefined = () => undefined) {
+export function account(refuse: (call: string, spec: Anything) => number | undefined = () => undefined) {
   const state = {
     origin: 'NotIssued',
     id: '',
@@ -14,11 +14,24 @@ export function account(refuse: (call: string) => number | undefined = () => und
     address: undefined as string | undefined,
     accountSet: undefined as string | undefined,
     tls: undefined as object | undefined,
+    maxExpirationSeconds: undefined as number | undefined,
     writes: [] as string[],
+    /** The TTL that the last mint asked for. */
+    requestedTtl: undefined as number | undefined,
+  }
+  function write(call: string, spec: Anything): void {
+    state.writes.push(call)
+    if (call === 'mint') state.requestedTtl = spec.expirationSeconds
+    Object.assign(state, {
+      origin: call === 'mint' ? 'Minted' : 'Revoked',
+      // The first mint has the id `mint`, and later ones each have their own.
+      id: state.writes.length === 1 ? call : `${call}-${state.writes.length}`,
+      version: state.version + 1,
+    })
   }
   function respond(url: string, spec: Anything): [number, object] {
     const call = /\/((?:mint|revoke)(?:\?dryRun)?)/.exec(url)?.[1] ?? 'get'
-    const refusal = refuse(call)
+    const refusal = refuse(call, spec)
     const isStale = spec?.preconditions?.uid && spec.preconditions.resourceVersion !== `${state.version}`
     const code = refusal ?? (isStale ? 409 : 200)
     if (code !== 200) return [code, { kind: 'Status', code, reason: 'No', message: `no ${call}` }]
@@ -32,21 +45,13 @@ export function account(refuse: (call: string) => number | undefined = () => und
           apiVersion,
           kind: 'Credential',
           metadata: { ...metadata, resourceVersion: `${version}` },
-          spec: { user: 'web', address: state.address },
+          spec: { user: 'web', address: state.address, maxExpirationSeconds: state.maxExpirationSeconds },
           status,
         },
       ]
     }
-    if (!call.endsWith('dryRun')) {
-      state.writes.push(call)
-      Object.assign(state, {
-        origin: call === 'mint' ? 'Minted' : 'Revoked',
-        // The first mint has the id `mint`, and later ones each have their own.
-        id: state.writes.length === 1 ? call : `${call}-${state.writes.length}`,
-        version: state.version + 1,
-      })
-    }
-    const expiresAt = spec.expirationSeconds && 'later'
+    if (!call.endsWith('dryRun')) write(call, spec)
+    const expiresAt = (spec.expirationSeconds ?? state.maxExpirationSeconds) && 'later'
     const status = {
       username: 'web',
       password: 'hunter2',

@@ -67,9 +67,10 @@ test.each([
 })
 
 test("after a failure, the advice has the id, because the team's name would mean the ordinary account", async () => {
-  const { stderr } = await runJob(refusal(403, 'Forbidden'))
+  const { code, stderr } = await runJob(refusal(403, 'Forbidden'))
+  expect(code).toBe(8)
   expect(stderr).toMatch(/REVOCATION FAILED.*\n/)
-  expect(stderr).toContain(`  kubectl revoke orders.analysts --id=ours --wait -n db\n`)
+  expect(stderr).toContain(`  kubectl revoke orders.analysts --id=ours -n db\n`)
 })
 
 test('if the team was removed meanwhile, it explains that, and recommends no command', async () => {

@@ -28,8 +28,9 @@ async function start() {
   const say = (line: string) => void said.push(line)
   const command: Anything = { verb: 'mint', name, namespace: TENANT, group, target: { flags: [] } }
   const calls = createCalls(command, { namespace: TENANT, fetch } as Anything, say)
-  async function endCommand(): Promise<string> {
-    await revokeAfterCommand({ minted, isLeftOver: () => false }, { command, calls, say })
+  async function endCommand(expected = 'failed'): Promise<string> {
+    const revocation = await revokeAfterCommand({ minted, isLeftOver: () => false }, { command, calls, say })
+    expect(revocation).toBe(expected)
     return said.join('\n')
   }
   const revoke = (...args: string[]) =>
@@ -56,10 +57,7 @@ test.each([
     expect(failure).toContain(
       `REVOCATION FAILED: the password of ${name} may still work until ${minted.status.expiresAt}.`,
     )
-    expect([advice, more]).toEqual([
-      `  kubectl revoke --person=${FIRST} --wait -n ${TENANT} --group=${group}`,
-      [],
-    ])
+    expect([advice, more]).toEqual([`  kubectl revoke --person=${FIRST} -n ${TENANT} --group=${group}`, []])
     expect((await findAccount()).status.password.origin).toBe('Minted')
 
     await revoke(`--person=${FIRST}`)
@@ -80,7 +78,7 @@ test('kubectl revoke does not print "revoked" for a name without an account', as
   const { cluster, revoke } = await start()
   cluster.caller = SECOND
   expect(await revoke(name)).toMatchObject({
-    code: 0,
+    code: 4,
     stdout: `credential/${name} unchanged: ${SECOND} has no password in this team\n`,
     stderr: expect.stringContaining('that name changes'),
   })
@@ -89,7 +87,7 @@ test('kubectl revoke does not print "revoked" for a name without an account', as
 test('a newer password that is not applied does not confirm that the old one is invalid', async () => {
   const { mint, endCommand } = await start()
   await mint()
-  expect(await endCommand()).toMatch(/^Nothing was revoked: .*\nwarning: .* may still work$/)
+  expect(await endCommand('unnecessary')).toMatch(/^Nothing was revoked: .*\nwarning: .* may still work$/)
 })
 
 test('a deleted Secret is reported as a failed revocation instead of a newer password', async () => {

@@ -265,6 +265,7 @@ describe('a tunnel to the database', () => {
     const { url } = await mintService()
     const { code, stderr, kubectl } = await mintAt(url, [
       '--wait=0',
+      '--keep',
       '--',
       'sh',
       '-c',
