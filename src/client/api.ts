@@ -202,6 +202,8 @@ export interface Issued {
     readonly format?: string
     /** `status.clientHost` of the Credential. Set only when a revocation is stored without waiting. */
     readonly clientHost?: string
+    /** `status.keepsSessions` of the Credential. Set only when a revocation is stored without waiting. */
+    readonly keepsSessions?: true
     /** `status.hasUnlistedReplicas` of the Credential. Set only when a revocation is stored without waiting. */
     readonly hasUnlistedReplicas?: true
     /**

@@ -6,6 +6,7 @@ export const NOTICE_REASONS = [
   'SlotsInUse',
   'LoginLockout',
   'NotApplied',
+  'SessionsKept',
   'UnlistedReplicas',
 ] as const
 

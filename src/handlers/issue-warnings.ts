@@ -70,7 +70,8 @@ export async function warnOfSlotsInUse(
  */
 export function explainWait(operation: IssueOptions['operation'], { applied, obstacle, report }: WaitResult) {
   if (operation !== 'Revoke') return { applied }
-  const warnings: Warning[] = report?.keepsSessions ? [SESSIONS_STAY] : []
+  const warnings: Notice[] = []
+  if (report?.keepsSessions) warnings.push({ reason: 'SessionsKept', message: SESSIONS_STAY })
   if (applied.status === 'True' && report?.hasUnlistedReplicas)
     warnings.push({ reason: 'UnlistedReplicas', message: UNLISTED_REPLICAS })
   return { applied: { ...applied, message: obstacle ?? applied.message }, warnings }

@@ -233,6 +233,7 @@ function respond(
       ...(operation === 'Revoke' && {
         format: account.format.name,
         clientHost: report?.clientHost,
+        keepsSessions: report?.keepsSessions,
         hasUnlistedReplicas: report?.hasUnlistedReplicas,
         isRemoved: report?.isRemoved,
         unchanged: issued.hadNothingToRevoke,

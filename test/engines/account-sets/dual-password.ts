@@ -452,6 +452,7 @@ function testSilentReplica(kit: Kit): void {
     )
     expect(b).toMatchObject({
       state: 'Pending',
+      staysLocked: true,
       message: expect.stringMatching(/application cannot log in.*replica/),
     })
     expect(await user.admits(first, second)).toEqual([false, false])

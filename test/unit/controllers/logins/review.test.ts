@@ -103,6 +103,7 @@ test('pods that a rotation has locked out are reported after a grace period, unt
   await controller.until('WaitingForPods')
   expect(findCondition(world.login, 'Degraded')).toBeUndefined()
   expect(readyCondition(world.login)?.message).not.toMatch(/wait/i)
+  expect(world.login.status?.hasLockedOutPods).toBe(true)
 
   const startedAt = world.now
   while (!findCondition(world.login, 'Degraded') && world.now - startedAt < MINUTE_MS) {
@@ -122,6 +123,7 @@ test('pods that a rotation has locked out are reported after a grace period, unt
   world.isRolloutStuck = false
   await successor.until('Delivered')
   expect(findCondition(world.login, 'Degraded')).toBeUndefined()
+  expect(world.login.status?.hasLockedOutPods).toBeUndefined()
 })
 
 test('rechecks after a rotation at increasing intervals, without calling the mint service', async () => {

@@ -278,6 +278,32 @@ describe('replicas', () => {
     expect(results[0]?.warnings).toEqual([expect.stringMatching(/knows of 2 .* leads to 1/)])
   })
 
+  test('an empty list silences the warning about unlisted replicas, and an absent one does not', async () => {
+    const primary = Object.assign(serverInMemory(['jane']), { otherServers: 1 })
+    const reconcile = (changes: Partial<Endpoint>) =>
+      open({ primary: primary.connect }, {}, changes).reconcile(user('jane', LIVE))
+    // A mint service of 0.11.0 looks for this sentence.
+    const warning = expect.stringContaining('Revoking a password does not terminate sessions on the others.')
+    expect(await reconcile({})).toMatchObject({
+      replicas: { unlisted: 1 },
+      results: [{ warnings: [warning] }],
+    })
+    const { replicas, results } = await reconcile({ hasOnlyIdleReplicas: true })
+    expect([replicas, results[0]?.warnings]).toEqual([undefined, undefined])
+  })
+
+  test('reports that the user stays locked while a replica that may be writable is unreachable', async () => {
+    const primary = serverInMemory(['jane'])
+    const { reconcile } = open({ primary: primary.connect }, { standby: ['10.0.0.1'] }, { engine: 'mariadb' })
+    expect(await reconcile(user('jane', REVOKED))).toMatchObject({
+      replicas: { unreachable: expect.stringContaining('standby') },
+      // A Login controller of 0.11.0 looks for these words.
+      results: [
+        { state: 'Pending', staysLocked: true, message: expect.stringContaining('The user stays locked') },
+      ],
+    })
+  })
+
   test('closes the connection to an address that the hostname no longer resolves to', async () => {
     const addresses = { headless: ['10.0.0.1', '10.0.0.2'] }
     const { two, reconcile } = cluster(addresses)

@@ -110,6 +110,20 @@ describe('when the team is removed from the list', () => {
     },
   )
 
+  test('the status reports a deleted Secret until its user is locked', async () => {
+    const { world, jane } = await withJaneAndJoe()
+    expect(world.team()).not.toHaveProperty('mayHaveLostMembers')
+    world.db.isDown = true
+    world.remove(jane.secret())
+    await world.reconcile()
+    expect([world.team()?.mayHaveLostMembers, accessOf(jane)]).toEqual([true, IN])
+
+    world.db.isDown = false
+    world.clock.aheadMs += HOUR_MS / 60
+    await world.settle()
+    expect([world.team()?.mayHaveLostMembers, accessOf(jane)]).toEqual([undefined, OUT])
+  })
+
   test('a person whose Secret was deleted at the same time is locked too', async () => {
     const { world, jane, joe } = await withJaneAndJoe()
     for (const secret of [jane.secret(), joe.secret(), world.secret('analysts')]) world.remove(secret)
