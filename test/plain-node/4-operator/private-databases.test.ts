@@ -94,7 +94,7 @@ test('a team member opens psql through the relay, which has followed the server 
 
 test("psql verifies the server's hostname", async () => {
   expect((await mint(...DESCRIBE_SESSION)).stdout).toBe(`verify-full ${HOST} ${await relayAddress()}\n`)
-  const { code, stderr } = await mint('--', 'psql', '-h', 'other.example.org', '-c', 'select')
+  const { code, stderr } = await mint('--', 'sh', '-c', 'psql -h other.example.org -c select')
   expect([code, stderr]).toEqual([2, expect.stringContaining('does not match host name "other.example.org"')])
 })
 
