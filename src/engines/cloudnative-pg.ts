@@ -16,6 +16,7 @@ import {
   applied,
   type Context,
   client,
+  clientWithFixedUsername,
   type Engine,
   type EngineVerdict,
   judgeSpec,
@@ -70,8 +71,13 @@ export const cloudNativePg: Engine = {
     const { externalClusters, postgresql } = readCluster(object).spec
     return [
       ...clusterSources(object).map(toReference),
-      ...externalClusters.map(({ password }) => client('externalClusters.password', password)),
-      client('postgresql.ldap.bindSearchAuth.bindPassword', postgresql.ldap.bindSearchAuth.bindPassword),
+      ...externalClusters.map(({ password }) =>
+        clientWithFixedUsername('externalClusters.password', password),
+      ),
+      clientWithFixedUsername(
+        'postgresql.ldap.bindSearchAuth.bindPassword',
+        postgresql.ldap.bindSearchAuth.bindPassword,
+      ),
     ]
   },
 

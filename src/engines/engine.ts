@@ -83,6 +83,8 @@ export interface Reference {
    * the server. Not set for a server.
    */
   readonly client?: 'certain' | 'likely'
+  /** Whether this client takes its username from its own spec, and only the password from the Secret. */
+  readonly hasFixedUsername?: boolean
   /** Why it certainly cannot work. */
   readonly problem?: Maybe<Remark>
   readonly warning?: Maybe<Remark>
@@ -117,6 +119,11 @@ export const client = (field: string, secret: Pick<Reference, 'name' | 'key'>): 
   field,
   ...secret,
   client: 'certain',
+})
+
+export const clientWithFixedUsername: typeof client = (field, secret) => ({
+  ...client(field, secret),
+  hasFixedUsername: true,
 })
 
 /** Why a server cannot use the account through this field. An unknown format fits. */

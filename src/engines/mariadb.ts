@@ -2,7 +2,15 @@
 
 import { remark } from '../core/finding.ts'
 import { NAMED, oncePerList, oncePerObject, read, SECRET_KEY, type Shaped } from '../core/shape.ts'
-import { client, type Engine, judgeSpec, pending, type Reference, reportsFailure, unknown } from './engine.ts'
+import {
+  clientWithFixedUsername,
+  type Engine,
+  judgeSpec,
+  pending,
+  type Reference,
+  reportsFailure,
+  unknown,
+} from './engine.ts'
 import { indexBy } from './lookup.ts'
 
 const USERS = { apiVersion: 'k8s.mariadb.com/v1alpha1', kind: 'User', plural: 'users' }
@@ -48,7 +56,7 @@ export const mariadb: Engine = {
     if (object.kind === 'User') return readUser(object).references
     if (object.kind === 'MariaDB') return serverReferences(read(MARIADB, object.spec))
     if (object.kind === 'MaxScale') return maxScaleReferences('auth', read(MAX_SCALE, object.spec))
-    return [client('passwordSecretKeyRef', read(PLAIN, object.spec).passwordSecretKeyRef)]
+    return [clientWithFixedUsername('passwordSecretKeyRef', read(PLAIN, object.spec).passwordSecretKeyRef)]
   },
 
   // The operator does not report which value it applied, so only failures can be detected. Their timestamp stays the

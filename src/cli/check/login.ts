@@ -18,6 +18,7 @@ import { findConsentProblem } from './consent.ts'
 import { readDeploymentOrder, warnOfLateLogin, warnOfLaterWave } from './deployment-order.ts'
 import type { Entry, Located } from './entry.ts'
 import { type DeclaredAccount, findAccounts } from './find-accounts.ts'
+import { findFixedClients } from './fixed-clients.ts'
 import { FEW, type Input } from './input.ts'
 import { warnOfContainers, warnOfSavedPasswords } from './login-containers.ts'
 import { warnOfEngines } from './login-engines.ts'
@@ -36,8 +37,10 @@ export function checkLogin(login: LoginManifest, input: Input): Outcome {
   const keys = findKeys(login, accounts)
   const tableOwner = checkTableOwner(login, accounts, input)
   const obstacles = findRotationObstacles(login, accounts, input)
+  const fixedClients = findFixedClients(login, accounts, input)
   const isScheduled = spec.rotation.schedule !== '' && !spec.rotation.suspend
-  const blocksFail = isScheduled && !isClearedByController(login) && !mayClearObstacles(login)
+  const willRotate = isScheduled && !mayClearObstacles(login)
+  const blocksFail = willRotate && !isClearedByController(login)
 
   const problems = collect([
     ...names.map((account) => findConsentProblem(login, account, input)),
@@ -48,6 +51,7 @@ export function checkLogin(login: LoginManifest, input: Input): Outcome {
     ...clients.map((client) => findMissingKey(client, keys, accounts)),
     ...tableOwner.problems,
     ...obstacles.map((obstacle) => obstacle.blocks && blocksFail && toFinding(asBlock(obstacle))),
+    ...fixedClients.map((obstacle) => obstacle.blocks && willRotate && toFinding(obstacle)),
   ])
   if (problems.length > 0) return failed(problems)
 
@@ -62,7 +66,7 @@ export function checkLogin(login: LoginManifest, input: Input): Outcome {
       ...warnOfEngines(login, input),
       ...warnOfTls(login, accounts[0]?.tls, [...new Set(clients.map(({ entry }) => entry))], input),
       ...tableOwner.warnings,
-      ...obstacles.map(toFinding),
+      ...[...fixedClients, ...obstacles].map(toFinding),
       ...warnOfSavedPasswords(login, keys, input),
       // `doctor` does not read the keys of a cluster's other Secrets, which this check needs.
       ...(input.isLive ? [] : warnOfContainers(login, (key) => mayWrite(key, keys, accounts), input)),
@@ -221,7 +225,9 @@ function adviseOnOneAccount(
   input: Input,
 ): string {
   const second = accounts.map((account) => ({ ...account, username: `${account.username}-b` }))
-  const obstacles = findRotationObstacles(login, [...accounts, ...second], input)
+  const obstacles = [findRotationObstacles, findFixedClients].flatMap((find) =>
+    find(login, [...accounts, ...second], input),
+  )
   const hasFixedUsername = obstacles.some(({ reason }) => reason === 'FixedUsername')
   if (!hasFixedUsername) return 'add a second account to spec.credentials.names'
   if (allowsDualPassword(accounts)) return adviseDualPassword(accounts[0]?.username)
