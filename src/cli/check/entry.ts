@@ -15,7 +15,7 @@ import { findOperator, groupOf, isKnown } from './kinds.ts'
 import { isLogin, type LoginManifest, readLogin } from './login-manifest.ts'
 import { readNamespace } from './namespaces.ts'
 import { findAlteredRoles } from './role-statements.ts'
-import { readTlsInputs, type TlsInputs } from './tls-inputs.ts'
+import { listTlsSources, readTlsInputs, type TlsInputs } from './tls-inputs.ts'
 
 export interface Entry {
   readonly apiVersion: string
@@ -96,9 +96,7 @@ export function toEntry(object: Json, draft = asFinished(object)): Entry {
 /** The names of the ConfigMaps whose data the checks of this workload need. */
 export const configMapsOf = ({ containerInputs, tlsInputs }: Entry): readonly string[] => [
   ...(containerInputs?.savingContainers.flatMap(({ configMaps }) => configMaps) ?? []),
-  ...tlsInputs
-    .flatMap(({ envFrom }) => envFrom)
-    .flatMap(({ object }) => (object.kind === 'ConfigMap' ? object.name : [])),
+  ...tlsInputs.flatMap(listTlsSources).flatMap(({ kind, name }) => (kind === 'ConfigMap' ? name : [])),
 ]
 
 /**

@@ -11,11 +11,14 @@ import { dataOf } from '../../k8s/pods/variables.ts'
 import { hasPlaceholder } from '../shared/manifests/placeholder.ts'
 import { distinct, quote } from '../shared/manifests/sentences.ts'
 import {
+  configuresTls,
   describeMissingTls,
-  hasTlsSetting,
-  isTlsVariable,
+  hasTlsOption,
   POSTGRESQL_URI,
   RECIPES,
+  readTlsVariable,
+  suppliesCa,
+  type TlsSetting,
 } from '../shared/manifests/tls-settings.ts'
 import type { AccountTls } from './account-tls.ts'
 import type { Entry } from './entry.ts'
@@ -35,6 +38,8 @@ interface Client {
   readonly tls: AccountTls
   /** The container, and those that it may prepare a configuration for. */
   readonly containers: readonly TlsInputs[]
+  /** The TLS settings of those containers. */
+  readonly settings: readonly TlsSetting[]
 }
 
 /** The folders in which drivers find CAs without an option. */
@@ -54,35 +59,44 @@ export function warnOfTls(
   return workloads.flatMap(({ kind, name, namespace = login.namespace, tlsInputs }) =>
     tlsInputs.flatMap((container) => {
       const containers = [container, ...findRecipients(container, tlsInputs)]
-      if (containers.some((each) => maySetTls(each, login, namespace, input))) return []
+      const settings = containers.flatMap((each) => listSettings(each, login, namespace, input))
       const where = `${container.isInit ? 'init ' : ''}container ${quote(container.name)} of ${kind} ${quote(name)}`
       return listUsedKeys(container, login).flatMap((key) => {
-        const problem = describeKey(key, { login, tls, containers })
+        const problem = describeKey(key, { login, tls, containers, settings })
         return problem ? prefix(`${where} reads the key ${quote(key)},`, problem) : []
       })
     }),
   )
 }
 
-function maySetTls(
+/** Stands for the variables from an object whose keys are not known. */
+const ANY_SETTING: TlsSetting = { turnsOn: true, namesCa: true, isOfLibpq: false }
+
+/** Lists the container's own TLS settings, and those that it gets from Secrets and ConfigMaps. */
+function listSettings(
   container: TlsInputs,
   { secretName, data }: LoginManifest,
   namespace: string | undefined,
   input: Input,
-): boolean {
-  const hasTlsKey = Object.keys(data).some(
-    (key) => isTlsVariable(key, textAt(data, key)) && getsWithWholeSecret(container, secretName, key),
-  )
-  if (container.setsTls || hasTlsKey) return true
-  return container.envFrom.some(({ object, prefix }) => {
-    if (isSecret(object, secretName)) return false
+): readonly TlsSetting[] {
+  function readData(object: TlsInputs['envFrom'][number]['object']) {
+    if (isSecret(object, secretName)) return data
     const { kind, name } = object
     const [found] = (kind === 'Secret' ? input.secrets : input.configMaps)(name, namespace, 1)
     // `doctor` reads only the names of a cluster's other Secrets.
-    if (!found || (kind === 'Secret' && input.isLive)) return true
-    const variables = Object.entries(dataOf(kind, found.object))
-    return variables.some(([key, value]) => isTlsVariable(prefix + key, value) || hasTlsSetting(value))
+    return found && (kind !== 'Secret' || !input.isLive) ? dataOf(kind, found.object) : undefined
+  }
+  const ofKeys = [...container.variables].map(
+    ([name, source]) => source && readTlsVariable(name, textAt(readData(source), source.key)),
+  )
+  const ofObjects = container.envFrom.flatMap(({ object, prefix }) => {
+    const values = readData(object)
+    if (!values) return ANY_SETTING
+    return Object.entries(values)
+      .filter(([key]) => !container.variables.has(prefix + key))
+      .map(([key, value]) => readTlsVariable(prefix + key, value))
   })
+  return [...container.settings, ...ofKeys, ...ofObjects].filter((setting) => setting !== undefined)
 }
 
 /**
@@ -97,28 +111,31 @@ function listUsedKeys(container: TlsInputs, { secretName, data }: LoginManifest)
 
 /** Returns a warning about this key, whose message continues a sentence. */
 function describeKey(key: string, client: Client): Finding | undefined {
-  const { login, tls } = client
+  const { login, tls, settings } = client
   const template = own(login.data, key)
   if (typeof template === 'string')
     return hasPlaceholder(template) ? undefined : describeOwnKey(template, client)
   if (tls.hasOptionsInAddress || (key !== 'uri' && key !== 'jdbc-uri')) return undefined
-  if (key === 'uri' && tls.engine !== 'postgresql')
+  const scheme = `${key === 'jdbc-uri' ? 'jdbc:' : ''}${tls.engine}://`
+  // These keys ask for TLS themselves. The recipe for mysql2 only adds a CA.
+  if (suppliesCa(settings, scheme)) return undefined
+  if (key === 'uri' && tls.engine !== 'postgresql' && !configuresTls(settings, scheme))
     return finding(
       'TlsNotEnforced',
       'whose TLS option is specific to mysql2, so the connection may be unencrypted or unverified unless the code configures TLS',
       `use the key for your library from ${RECIPES}`,
     )
-  // MySQL's JDBC driver reads a CA only from a keystore, so `caFile` does not apply.
-  if (tls.engine === 'mysql') return undefined
+  // `caFile` applies neither to the URI for mysql2, nor to MySQL's JDBC driver, which needs a keystore.
+  if (tls.engine === 'mysql' || (tls.engine === 'mariadb' && key === 'uri')) return undefined
   return login.spec.secret.caFile ? describeCaFile(client) : describeMissingCaFile(client)
 }
 
 function describeOwnKey(template: string, client: Client): Finding | undefined {
-  const { login, tls } = client
+  const { login, tls, settings } = client
   const { caFile } = login.spec.secret
   const lack = describeMissingTls(template)
   if (!lack) return caFile && template.includes(`=${caFile}`) ? describeCaFile(client) : undefined
-  if (mayFollowMysqlRecipe(template, client)) return undefined
+  if (configuresTls(settings, template) || mayFollowMysqlRecipe(template, client)) return undefined
   return finding(
     'TlsNotEnforced',
     `which ${lack}, so the TLS mode ${tls.mode} has no effect unless the code configures TLS`,
@@ -143,7 +160,7 @@ function adviseOnOwnKey(template: string, { login, tls }: Client): string {
  * code. The only visible sign of that is the mounted CA, if there is one.
  */
 function mayFollowMysqlRecipe(template: string, { login, tls, containers }: Client): boolean {
-  if (!template.startsWith('mysql://') || hasTlsSetting(template)) return false
+  if (!template.startsWith('mysql://') || hasTlsOption(template)) return false
   const getsCa = (container: TlsInputs) =>
     listNamedKeys(container, login.secretName).includes(CA_KEY) ||
     getsWithWholeSecret({ ...container, envFrom: [] }, login.secretName, CA_KEY)

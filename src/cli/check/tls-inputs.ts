@@ -10,7 +10,7 @@ import {
   type Volume,
 } from '../../k8s/pods/spec.ts'
 import { hasPlaceholder } from '../shared/manifests/placeholder.ts'
-import { hasTlsSetting, isTlsVariable } from '../shared/manifests/tls-settings.ts'
+import { readTlsOptions, readTlsVariable, type TlsSetting } from '../shared/manifests/tls-settings.ts'
 
 /** A mount with its volume, which is undefined if the pod spec lacks it, as for a claim template of a StatefulSet. */
 type MountedVolume = Mount & { readonly volume: Volume | undefined }
@@ -20,8 +20,8 @@ export interface TlsInputs extends Pick<ContainerSpec, 'name' | 'isInit' | 'envF
   /** The Secret or ConfigMap key of each variable in `env`, or undefined for a literal value. */
   readonly variables: ReadonlyMap<string, ContainerSpec['env'][number]['source']>
   readonly mounts: readonly MountedVolume[]
-  /** Its `env` or its command line configures TLS. */
-  readonly setsTls: boolean
+  /** The TLS settings in its command line, and in the literal values of its `env`. */
+  readonly settings: readonly TlsSetting[]
 }
 
 export function readTlsInputs(kind: string, workload: Json): readonly TlsInputs[] {
@@ -31,17 +31,26 @@ export function readTlsInputs(kind: string, workload: Json): readonly TlsInputs[
   const volumesByName = new Map(volumes.map((volume) => [volume.name, volume]))
   return containers.map((container) => {
     const { name, isInit, env, envFrom, volumeMounts } = container
-    const texts = [...env.map(({ value }) => value), ...commandOf(container)]
+    const settings = [
+      ...env.map(({ name, value, source }) => (source ? undefined : readTlsVariable(name, value))),
+      readTlsOptions(commandOf(container).join(' ')),
+    ]
     return {
       name,
       isInit,
       envFrom,
       variables: new Map(env.map(({ name, source }) => [name, source])),
       mounts: volumeMounts.map((mount) => ({ ...mount, volume: volumesByName.get(mount.name) })),
-      setsTls: env.some(({ name, value }) => isTlsVariable(name, value)) || texts.some(hasTlsSetting),
+      settings: settings.filter((setting) => setting !== undefined),
     }
   })
 }
+
+/** The Secrets and ConfigMaps from which the container may get a TLS setting. */
+export const listTlsSources = ({ envFrom, variables }: TlsInputs) => [
+  ...envFrom.map(({ object }) => object),
+  ...[...variables].flatMap(([name, source]) => (source && readTlsVariable(name, undefined) ? source : [])),
+]
 
 /** The keys of this Secret that the container selects by name, for a variable or a file. */
 export function listNamedKeys({ variables, mounts }: TlsInputs, secret: string): readonly string[] {

@@ -2,11 +2,13 @@
 import { CA_KEY, checksCertificate } from '../../../core/client-tls.ts'
 import type { ServerSpec } from '../../../k8s/crds/account-set.ts'
 import {
+  configuresTls,
   describeMissingTls,
-  hasTlsSetting,
-  isTlsVariable,
   POSTGRESQL_URI,
   RECIPES,
+  readTlsOptions,
+  readTlsVariable,
+  type TlsSetting,
 } from '../../shared/manifests/tls-settings.ts'
 import type { Container } from '../cluster/inputs.ts'
 import { type DeployedApplication, secretDataOf } from '../deployment/secret-keys.ts'
@@ -63,17 +65,17 @@ function isConfiguredElsewhere({ clients }: DeployedApplication, template: strin
     )
     return workload.containers.filter(({ name }) => names.includes(name))
   })
+  const setsTls = (container: Container) => configuresTls(listTlsSettings(container), template)
   if (recipients.length > 0) return recipients.every(setsTls)
   return clients.every(({ workload }) => workload.containers.some(setsTls))
 }
 
-/**
- * Whether a variable or a command line of the container configures TLS. A connection string that lacks TLS does not
- * count: it is not a setting for other connections, and may be the very one that turns TLS off.
- */
-const setsTls = ({ inputs }: Container): boolean =>
-  inputs.some((input) => {
-    if (input.type === 'file') return false
-    if (input.type === 'variable' && isTlsVariable(input.name, input.literal)) return true
-    return hasTlsSetting(input.literal) && !describeMissingTls(input.literal)
+const listTlsSettings = ({ inputs }: Container): readonly TlsSetting[] =>
+  inputs.flatMap((input) => {
+    if (input.type === 'file') return []
+    return (
+      (input.type === 'variable'
+        ? readTlsVariable(input.name, input.source ? input.value : input.literal)
+        : readTlsOptions(input.literal)) ?? []
+    )
   })

@@ -1,6 +1,6 @@
 /**
  * Recognizes TLS settings in connection strings and containers, for the warnings of `check` and `import`. Libraries have
- * no common syntax, so anything that looks like a TLS setting counts as one.
+ * no common syntax, so a setting is recognized by its words.
  */
 
 export const RECIPES = 'docs/applications/connecting-your-application.md'
@@ -31,20 +31,63 @@ export function describeMissingTls(template: string): string | undefined {
 
 export const hasTlsOption = (text: string): boolean => TLS_OPTION.test(text)
 
-const ABOUT_TLS = /ssl|tls|trust_?store|(^|[_.])ca([_.]|$|cert|file)|root_?cert/i
-const ABOUT_DATABASE = /^pg|(^|[_.])pg[_.]|db|database|datasource|postgres|sql|maria|typeorm/i
-const FOR_ANY_CONNECTION =
-  /^(NODE_EXTRA_CA_CERTS|SSL_CERT_(FILE|DIR)|(USE_)?(SSL|TLS)(_?(MODE|CA|ROOT_?CERT))?)$/i
-
-/** Whether a variable may make the database connection use TLS. `SMTP_TLS` and `PGSSLMODE=disable`, for example, do not. */
-export function isTlsVariable(name: string, value = ''): boolean {
-  const allowsPlaintext = /(ssl|tls)_?mode$/i.test(name) && /^(disabled?|allow|prefer(red)?)$/i.test(value)
-  if (allowsPlaintext) return false
-  return FOR_ANY_CONNECTION.test(name) || (ABOUT_TLS.test(name) && ABOUT_DATABASE.test(name))
+/** What a variable or a command line does for a connection to the database. */
+export interface TlsSetting {
+  readonly turnsOn: boolean
+  /** It names a CA. That alone does not make a driver use TLS. */
+  readonly namesCa: boolean
+  /** It is one of libpq's variables, which JDBC and the drivers for MySQL ignore. */
+  readonly isOfLibpq: boolean
 }
 
-/** Whether a command line or the value of a variable has a TLS setting, as in `$(URL)?sslmode=require`. */
-export const hasTlsSetting = (text: string): boolean =>
-  /ssl[-_]?(mode|ca|root_?cert)|[?&](use)?(ssl|tls)=|--ssl\b|trustStore|NODE_EXTRA_CA_CERTS|SSL_CERT_FILE/i.test(
-    text,
-  )
+const OF_DATABASE =
+  /(^|_)(PG|DB|DATABASE|DATASOURCE|JDBC|POSTGRES[A-Z]*|(MY|PG)?SQL(ALCHEMY)?|MARIADB|TYPEORM)(_|SSL|TLS)/
+const LIBPQ_VARIABLE = /\bPG(SSL|REQUIRESSL)/
+const SWITCH = /(SSL|TLS)(_?(MODE|ENABLED?|REQUIRED?))?$/
+const NEGATED = /(^|_)(DISABLE|NO|SKIP|INSECURE)_/
+const GENERAL_SWITCH = /^(USE_)?(SSL|TLS)(_?MODE)?$/
+const CA = /TRUST_?STORE|(^|_|SSL|TLS)CA(_|$|CERT|FILE)|ROOT_?CERT/
+const GENERAL_CA = /^(NODE_EXTRA_CA_CERTS|SSL_CERT_(FILE|DIR)|(SSL|TLS)_?(CA|ROOT_?CERT))$/
+const ALLOWS_PLAINTEXT = /^(|0|f|false|n|no|none|off|disabled?|allow|prefer(red)?)$/i
+
+/** Reads a variable, by its name or else by the options in its value. A value that is not known may turn TLS on. */
+export function readTlsVariable(name: string, value: string | undefined): TlsSetting | undefined {
+  const words = name.replace(/(?<=[a-z])(?=[A-Z])|[-.]/g, '_').toUpperCase()
+  const isOfLibpq = LIBPQ_VARIABLE.test(words)
+  const isOfDatabase = isOfLibpq || OF_DATABASE.test(words)
+  const isSwitch = GENERAL_SWITCH.test(words) || (isOfDatabase && SWITCH.test(words) && !NEGATED.test(words))
+  const turnsOn = isSwitch && (value === undefined || !ALLOWS_PLAINTEXT.test(value))
+  const namesCa = GENERAL_CA.test(words) || (isOfDatabase && CA.test(words))
+  if (turnsOn || namesCa) return { turnsOn, namesCa, isOfLibpq }
+  // The options of a complete URI apply only to that URI.
+  return value === undefined || /^[\w+:]+:\/\/(?!.*\$\()/.test(value) ? undefined : readTlsOptions(value)
+}
+
+const SWITCH_OPTION =
+  /(?:ssl[-_]?mode[= ]|[?&](?:use)?(?:ssl|tls)=|--ssl=)["']?([^\s"'&;]*)|--ssl(?![-=\w])/gi
+const CA_OPTION = /ssl[-_]?(ca|root_?cert)|trustStore|NODE_EXTRA_CA_CERTS|SSL_CERT_FILE/i
+
+/** Reads the options in a command line, or in a value such as `$(URL)?sslmode=require`. */
+export function readTlsOptions(text: string): TlsSetting | undefined {
+  const turnsOn = [...text.matchAll(SWITCH_OPTION)].some(([, value = 'on']) => !ALLOWS_PLAINTEXT.test(value))
+  const namesCa = CA_OPTION.test(text)
+  return turnsOn || namesCa ? { turnsOn, namesCa, isOfLibpq: LIBPQ_VARIABLE.test(text) } : undefined
+}
+
+const IGNORES_LIBPQ = /jdbc:|(mysql|mariadb)[\w+]{0,20}:\/\/|@tcp\(/i
+
+const appliesTo = (connection: string, { isOfLibpq }: TlsSetting): boolean =>
+  !isOfLibpq || !IGNORES_LIBPQ.test(connection)
+
+/**
+ * Whether a container with these settings may use TLS for a connection string that does not ask for it. An option in
+ * the string takes precedence, so nothing makes up for one that allows plaintext.
+ */
+export const configuresTls = (settings: readonly TlsSetting[], connection: string): boolean =>
+  !TLS_OFF.test(connection) &&
+  !TLS_OPTIONAL.test(connection) &&
+  settings.some((setting) => setting.turnsOn && appliesTo(connection, setting))
+
+/** Whether a container with these settings may find the CA without a path in the connection string. */
+export const suppliesCa = (settings: readonly TlsSetting[], connection: string): boolean =>
+  settings.some((setting) => setting.namesCa && appliesTo(connection, setting))

@@ -300,8 +300,60 @@ test.each<[string, ...Change[]]>([
   ['PGSSLMODE=disable', withVariable('PGSSLMODE', 'disable')],
   ['DB_SSL_MODE=PREFERRED', withVariable('DB_SSL_MODE', 'PREFERRED')],
   ['PGSSLMODE=prefer in a ConfigMap', withSettings('ConfigMap', { PGSSLMODE: 'prefer' })],
+  ...[
+    'NODE_EXTRA_CA_CERTS=/ca.crt',
+    'SSL_CERT_FILE=/ca.crt',
+    'PGSSLROOTCERT=/ca.crt',
+    'DB_SSL_CA=/ca.crt',
+    'JAVA_TOOL_OPTIONS=-Djavax.net.ssl.trustStore=/ca',
+    'DB_SSL=false',
+    'DB_SSL=0',
+    'DB_SSL=',
+    'DATABASE_TLS_ENABLED=off',
+    'DB_DISABLE_SSL=true',
+    'DB_SSL_REJECT_UNAUTHORIZED=true',
+    'SANDBOX_TLS_PORT=8443',
+    'FEEDBACK_TLS=true',
+    'MONGODB_TLS=true',
+    'DB_TLS_PORT=5433',
+    'REDIS_URL=redis://cache?ssl=true',
+    'DSN=$(DATABASE_URL)?sslmode=disable',
+  ].map((text): [string, Change] => {
+    const [name = '', ...value] = text.split('=')
+    return [text, withVariable(name, value.join('='))]
+  }),
+  ['--ssl-mode DISABLED', ({ container }) => set(container, { args: ['--ssl-mode', 'DISABLED'] })],
+  [
+    'a false value in a key of a ConfigMap',
+    ({ add, container }) => {
+      add('ConfigMap', 'settings', 'shop', { data: { ssl: 'false' } })
+      container.env.push({ name: 'DB_SSL', valueFrom: { configMapKeyRef: { name: 'settings', key: 'ssl' } } })
+    },
+  ],
+  [
+    'a value of envFrom that env overrides',
+    withSettings('ConfigMap', { DB_SSL: 'true' }),
+    withVariable('DB_SSL', 'false'),
+  ],
 ])('%s does not silence the warning about a key without TLS', async (_, ...changes) => {
   expect(await warningsAfter(ownKey(), ...changes)).toEqual([expect.stringContaining('has no TLS option')])
+})
+
+test.each<[string, RegExp, ...Change[]]>([
+  ['sslmode=disable', /turns TLS off/, ownKey(`${PLAIN}?sslmode=disable`)],
+  [
+    'sslmode=disable, beside unknown variables too',
+    /turns TLS off/,
+    ownKey(`${PLAIN}?sslmode=disable`),
+    withEnvFrom({ configMapRef: { name: 'absent' } }),
+  ],
+  ['sslmode=prefer', /allows plaintext/, ownKey(`${PLAIN}?sslmode=prefer`)],
+  ['a JDBC URL', NO_OPTION, ownKey('jdbc:postgresql://{host}/{dbname}?user={username}&password={password}')],
+  ['a MySQL URI', NO_OPTION, onEngine('mysql'), ownKey(PLAIN_MYSQL), unmounted],
+  ['jdbc-uri without caFile', NO_CA_FILE, reads('jdbc-uri'), withCaFile()],
+])("libpq's variables do not excuse %s", async (_, warning, ...changes) => {
+  const variables = [withVariable('PGSSLMODE', 'verify-full'), withVariable('PGSSLROOTCERT', '/ca.crt')]
+  expect(await warningsAfter(...changes, ...variables)).toEqual([expect.stringMatching(warning)])
 })
 
 describe('does not warn about', () => {
@@ -354,6 +406,7 @@ describe('does not warn about', () => {
 
     ['PGSSLMODE', ownKey(), withVariable('PGSSLMODE')],
     ["an application's own TLS variable", ownKey(), withVariable('DB_POSTGRESDB_SSL_ENABLED')],
+    ['a variable in the style of Spring', ownKey(), withVariable('spring.datasource.sslMode', 'verify-full')],
     ['PGSSLROOTCERT', withCaFile(), withVariable('PGSSLROOTCERT')],
     ['NODE_EXTRA_CA_CERTS', onEngine('mysql'), withVariable('NODE_EXTRA_CA_CERTS')],
     [

@@ -31,10 +31,12 @@ test('warns about a key that turns TLS off', async () => {
   )
 })
 
-test('warns about a key without TLS although PGSSLMODE is set, if that allows plaintext', async () => {
-  expect((await importWith(FOUND, web('', { PGSSLMODE: 'disable' }), VERIFY)).text).toContain(
-    'has no TLS option',
-  )
+test.each([
+  ['', { PGSSLMODE: 'disable' }, 'has no TLS option'],
+  ['', { NODE_EXTRA_CA_CERTS: '/ca.crt', DB_SSL: 'false', SANDBOX_TLS_PORT: '8443' }, 'has no TLS option'],
+  ['?sslmode=disable', { PGSSLMODE: 'require' }, 'turns TLS off'],
+])('warns about a key with the options %j beside %j', async (options, variables, warning) => {
+  expect((await importWith(FOUND, web(options, variables), VERIFY)).text).toContain(warning)
 })
 
 test('after the steps for a private CA, check no longer warns either', async () => {
