@@ -2,10 +2,12 @@
  * Finds the cluster-wide bindings that a restricted installation still has. `kubectl apply` does not delete a binding that
  * an overlay has left out.
  */
-import type { V1Deployment } from '@kubernetes/client-node'
+
+import type { RbacV1Subject, V1Deployment, V1PodTemplateSpec } from '@kubernetes/client-node'
+import { keyOf } from '../../engines/lookup.ts'
 import type { ClusterReader } from '../shared/cluster/reader.ts'
 import { type CheckResult, warning } from './finding.ts'
-import { type Installation, servedNamespaces } from './installation.ts'
+import { type Installation, NAMESPACE, servedNamespaces, servesNamespace } from './installation.ts'
 import { type Inventory, namespacesOf } from './live.ts'
 
 export const CLUSTER_BINDINGS = 'rbac.authorization.k8s.io/v1/clusterrolebindings'
@@ -14,8 +16,30 @@ export const RESTRICTING_GUIDE = 'docs/installation/restricting-namespaces.md'
 /** A ClusterRoleBinding that the installation is not meant to have. It has the name of its role. */
 export interface Leftover {
   readonly role: string
-  /** The namespaces that would lose the role with that binding. */
-  readonly unbound: readonly string[]
+  /** Where a component would lose the role with that binding. */
+  readonly unbound: readonly Need[]
+}
+
+/** A namespace in which one of mintonce's ServiceAccounts needs a role. */
+interface Need {
+  readonly namespace: string
+  readonly serviceAccount: string
+}
+
+const needsOf = (template: V1PodTemplateSpec | undefined, namespaces: readonly string[]): readonly Need[] =>
+  [...new Set(namespaces)].map((namespace) => ({
+    namespace,
+    serviceAccount: template?.spec?.serviceAccountName ?? 'default',
+  }))
+
+/** Whether a subject of a RoleBinding in the needed namespace stands for the ServiceAccount. */
+function covers({ kind, name, namespace }: RbacV1Subject, need: Need): boolean {
+  if (kind === 'ServiceAccount')
+    return name === need.serviceAccount && (namespace || need.namespace) === NAMESPACE
+  if (kind === 'User') return name === `system:serviceaccount:${NAMESPACE}:${need.serviceAccount}`
+  return ['system:authenticated', 'system:serviceaccounts', `system:serviceaccounts:${NAMESPACE}`].includes(
+    name,
+  )
 }
 
 /** The namespaces of a controller and its copies. Empty if it is absent, or serves all. */
@@ -28,37 +52,64 @@ export const listServed = (controller: V1Deployment | undefined, copies: readonl
  */
 export async function findLeftovers(
   reader: ClusterReader,
-  { operator, loginController, copies }: Installation,
+  { template, operator, loginController, copies }: Installation,
   { accounts, accountSets, logins }: Inventory,
 ): Promise<readonly Leftover[]> {
-  const bound = await reader.collect(
+  const bindings = await reader.collect(
     'rbac.authorization.k8s.io/v1/rolebindings',
     undefined,
     {},
-    ({ metadata, roleRef }) =>
-      roleRef.name.startsWith('mintonce:') ? `${metadata?.namespace} ${roleRef.name}` : undefined,
+    ({ metadata, roleRef, subjects = [] }) =>
+      roleRef.kind === 'ClusterRole' && roleRef.name.startsWith('mintonce:')
+        ? { key: keyOf(metadata?.namespace, roleRef.name), subjects }
+        : undefined,
   )
-  const need = (role: string, namespaces: readonly string[]): Leftover => ({
+  const byKey = Map.groupBy(bindings, ({ key }) => key)
+  const toLeftover = (role: string, needs: readonly Need[]): Leftover => ({
     role,
-    unbound: [...new Set(namespaces)].filter((namespace) => !bound.includes(`${namespace} ${role}`)),
+    unbound: needs.filter(
+      (need) =>
+        !byKey
+          .get(keyOf(need.namespace, role))
+          ?.some(({ subjects }) => subjects.some((each) => covers(each, need))),
+    ),
   })
   const withAccounts = namespacesOf([...accounts, ...accountSets])
   const withTeams = namespacesOf(accountSets.filter(({ spec }) => spec.teams?.length))
-  const usedByLogins = logins.map(({ metadata, spec }) => spec.credentials.namespace ?? metadata.namespace)
-  const ofOperator = listServed(operator, copies.operator)
-  const ofLogins = listServed(loginController, copies.loginController)
+  const listRestricted = (shipped: V1Deployment | undefined, others: readonly V1Deployment[]) =>
+    shipped && listServed(shipped, others).length > 0 ? [shipped, ...others] : []
+  const operators = listRestricted(operator, copies.operator)
+  const loginControllers = listRestricted(loginController, copies.loginController)
+  const inServed = (controller: V1Deployment) =>
+    needsOf(controller.spec?.template, servedNamespaces(controller))
+  const inUsed = (controller: V1Deployment) =>
+    needsOf(
+      controller.spec?.template,
+      logins
+        .filter(({ metadata }) => servesNamespace(controller, metadata.namespace))
+        .map(({ metadata, spec }) => spec.credentials.namespace ?? metadata.namespace),
+    )
 
   // The mint service has no list of namespaces, so only its bindings show that it is meant to be restricted.
   const ofMintService = ['mintonce:accounts', 'mintonce:engines']
-    .map((role) => need(role, withAccounts))
-    .filter(({ unbound }) => withAccounts.length > 0 && unbound.length === 0)
+    .filter(
+      (role) =>
+        withAccounts.length > 0 && withAccounts.every((namespace) => byKey.has(keyOf(namespace, role))),
+    )
+    .map((role) => toLeftover(role, needsOf(template, withAccounts)))
   const candidates = [
     ...ofMintService,
-    ...(ofOperator.length > 0
-      ? [need('mintonce:operator', ofOperator), need('mintonce:people', withTeams)]
+    ...(operators.length > 0
+      ? [
+          toLeftover('mintonce:operator', operators.flatMap(inServed)),
+          toLeftover('mintonce:people', needsOf(template, withTeams)),
+        ]
       : []),
-    ...(ofLogins.length > 0
-      ? [need('mintonce:logins:applications', ofLogins), need('mintonce:logins:accounts', usedByLogins)]
+    ...(loginControllers.length > 0
+      ? [
+          toLeftover('mintonce:logins:applications', loginControllers.flatMap(inServed)),
+          toLeftover('mintonce:logins:accounts', loginControllers.flatMap(inUsed)),
+        ]
       : []),
   ]
   const found = await Promise.all(candidates.map(({ role }) => reader.get(CLUSTER_BINDINGS, role)))
@@ -68,7 +119,10 @@ export async function findLeftovers(
 export function explainRemoval(leftovers: readonly Leftover[]): string {
   const command = `kubectl delete clusterrolebinding ${leftovers.map(({ role }) => role).join(' ')}`
   const missing = leftovers.flatMap(({ role, unbound }) =>
-    unbound.length > 0 ? `${role} in ${unbound.join(' and ')}` : [],
+    [...Map.groupBy(unbound, ({ serviceAccount }) => serviceAccount)].map(([serviceAccount, needs]) => {
+      const namespaces = [...new Set(needs.map(({ namespace }) => namespace))].join(' and ')
+      return `${role} in ${namespaces} to the ServiceAccount ${NAMESPACE}/${serviceAccount}`
+    }),
   )
   return missing.length === 0
     ? `${command} # and in your manifests`

@@ -307,6 +307,45 @@ describe('without --production', () => {
         new RegExp(`^warning clusterrolebinding/${role}: .* => kubectl delete clusterrolebinding ${role} #`),
       ],
     ),
+    ...ROLES.map(
+      (role): Case => [
+        `the RoleBinding ${role} with the wrong ServiceAccount does not replace it`,
+        (c) => [bindEverywhere(c, role), set(c.find('RoleBinding', role).subjects[0], { name: 'typo' })],
+        new RegExp(
+          `^warning .* => bind ${role} in \\w+ to the ServiceAccount mintonce/mintonce\\S* .*, and then run`,
+        ),
+      ],
+    ),
+    ...(
+      [
+        [
+          'in another namespace',
+          { subjects: [{ kind: 'ServiceAccount', name: 'mintonce-operator' }] },
+          'bind',
+        ],
+        ['without subjects', { subjects: undefined }, 'bind'],
+        ['of a Role with the same name', { roleRef: { kind: 'Role', name: 'mintonce:operator' } }, 'bind'],
+        [
+          'as a user',
+          { subjects: [{ kind: 'User', name: 'system:serviceaccount:mintonce:mintonce-operator' }] },
+          'kubectl delete',
+        ],
+        [
+          'as a group',
+          { subjects: [{ kind: 'Group', name: 'system:serviceaccounts:mintonce' }] },
+          'kubectl delete',
+        ],
+      ] as const
+    ).map(
+      ([title, fields, remedy]): Case => [
+        `a binding for the operator ${title} has the remedy "${remedy}"`,
+        (c) => [
+          bindEverywhere(c, 'mintonce:operator'),
+          set(c.find('RoleBinding', 'mintonce:operator'), fields),
+        ],
+        new RegExp(`^warning .* => ${remedy} `),
+      ],
+    ),
     [
       'a binding that the operator still needs must be replaced first',
       (c) => [unbind(c, 'mintonce:operator'), bindEverywhere(c, 'mintonce:operator')],
