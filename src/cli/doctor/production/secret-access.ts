@@ -114,12 +114,18 @@ async function checkComponent(
 }
 
 /**
- * Whether this is a platform installation, which cannot be restricted. The namespaces of tenants come and go, and the
- * platform variants have no role that could be bound in each.
+ * Whether mintonce is installed for a platform, whose tenants' namespaces come and go. The platform variants have no
+ * role that could be bound in each, and the variant for Cozystack adds its CredentialTemplates to that role. A
+ * platform's CRDs alone prove nothing, because a standalone installation can share its cluster.
  */
-const isPlatform = async (reader: ClusterReader): Promise<boolean> =>
-  (await reader.serves('cozystack.io/v1alpha1/applicationdefinitions')) ||
-  !(await reader.get('rbac.authorization.k8s.io/v1/clusterroles', BINDING))
+async function isPlatform(reader: ClusterReader): Promise<boolean> {
+  const role = await reader.get('rbac.authorization.k8s.io/v1/clusterroles', BINDING)
+  if (!role) return true
+  const isForTemplates = role.rules?.some(({ resources }) =>
+    resources?.includes('credentialtemplates/finalizers'),
+  )
+  return isForTemplates === true && reader.serves('cozystack.io/v1alpha1/credentialtemplates')
+}
 
 function explainRestriction({ installation, inventory }: Restriction): string {
   const manually = `restrict mintonce to the namespaces of your accounts and Logins (${RESTRICTING_GUIDE})`

@@ -43,6 +43,7 @@ interface Kinds {
   'apiregistration.k8s.io/v1/apiservices': k8s.V1APIService
   'discovery.k8s.io/v1/endpointslices': k8s.V1EndpointSlice
   'networking.k8s.io/v1/networkpolicies': k8s.V1NetworkPolicy
+  'rbac.authorization.k8s.io/v1/clusterroles': k8s.V1ClusterRole
   'rbac.authorization.k8s.io/v1/rolebindings': k8s.V1RoleBinding
   'cozystack.io/v1alpha1/applicationdefinitions': ApplicationDefinition
   'cozystack.io/v1alpha1/credentialtemplates': CredentialTemplate

@@ -165,6 +165,16 @@ test('reports a missing protection policy only once', async () => {
 
 const ALL = 'serviceaccount/mintonce, serviceaccount/mintonce-logins, serviceaccount/mintonce-operator'
 
+const COZYSTACK_RULES = (await readObjects('deploy/charts/mintonce/manifests/cozystack.yaml')).find(
+  ({ kind, metadata }: Anything) => kind === 'ClusterRole' && metadata.name === 'mintonce:accounts',
+).rules
+const addCozystack = (cluster: Cluster) =>
+  cluster.add(
+    ...['ApplicationDefinition', 'CredentialTemplate'].map((kind) =>
+      object('cozystack.io/v1alpha1', kind, 'other'),
+    ),
+  )
+
 describe('access to Secrets with', () =>
   undo([
     ['the default manifests', unrestrict, new RegExp(`^error ${ALL}: can read every Secret .* => restrict`)],
@@ -205,6 +215,25 @@ describe('access to Secrets with', () =>
       'a platform variant',
       (c) => [unrestrict(c), c.remove('ClusterRole', 'mintonce:accounts')],
       new RegExp(`^warning ${ALL}: can read every Secret`),
+    ],
+    [
+      "a standalone installation beside Cozystack's CRDs",
+      (c) => [unrestrict(c), addCozystack(c)],
+      new RegExp(`^error ${ALL}: can read every Secret`),
+    ],
+    [
+      'the variant for Cozystack, on Cozystack',
+      (c) => [
+        unrestrict(c),
+        addCozystack(c),
+        set(c.find('ClusterRole', 'mintonce:accounts'), { rules: COZYSTACK_RULES }),
+      ],
+      new RegExp(`^warning ${ALL}: can read every Secret`),
+    ],
+    [
+      'the variant for Cozystack, elsewhere',
+      (c) => [unrestrict(c), set(c.find('ClusterRole', 'mintonce:accounts'), { rules: COZYSTACK_RULES })],
+      new RegExp(`^error ${ALL}: can read every Secret`),
     ],
     [
       'a worker',
