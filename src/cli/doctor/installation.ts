@@ -138,6 +138,10 @@ export const setting = (workload: Workload, name: string): string | undefined =>
 
 export const KUBECTL = `kubectl -n ${NAMESPACE}`
 
+/** Every list is one of namespaces. `--set` would turn a name such as 2024 or null into another type. */
+const toSetFlag = (value: string): string =>
+  `${value.includes('={') ? '--set-string' : '--set'} ${shellWord(value)}`
+
 /**
  * Returns the `helm upgrade` command that sets these values and keeps the others. Unlike --reuse-values,
  * --reset-then-reuse-values lets null remove a value.
@@ -147,7 +151,7 @@ export function upgrade({ name, image }: ChartRelease, ...values: readonly strin
   const keepsImage = image && !values.some((value) => value.startsWith('image='))
   return [
     `helm upgrade ${shellWord(name)} ./deploy/charts/mintonce -n ${NAMESPACE} --reset-then-reuse-values`,
-    ...(keepsImage ? [`image=${image}`, ...values] : values).map((value) => `--set ${shellWord(value)}`),
+    ...(keepsImage ? [`image=${image}`, ...values] : values).map(toSetFlag),
   ].join(' ')
 }
 

@@ -181,7 +181,16 @@ describe('access to Secrets with', () =>
     [
       "Helm's defaults",
       (c) => [unrestrict(c), useHelm(c)],
-      /^error .* => helm upgrade mint .* --set 'rbac.namespaces={db}' --set 'logins.namespaces={shop}' #/,
+      /^error .* => helm upgrade mint .* --set-string 'rbac.namespaces={db}' --set-string 'logins.namespaces={shop}' #/,
+    ],
+    [
+      'a namespace whose name Helm would read as a number',
+      (c) => [
+        unrestrict(c),
+        useHelm(c),
+        c.add({ ...account(c), metadata: { ...account(c).metadata, namespace: '2024' } }),
+      ],
+      / --set-string 'rbac.namespaces=\{2024,db\}' /,
     ],
     [
       'a Login controller that has no Login yet',
