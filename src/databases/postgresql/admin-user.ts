@@ -55,12 +55,14 @@ interface AdminPrivileges {
   readonly createsRoles: boolean
   readonly seesSessions: boolean
   readonly canTerminateSessions: boolean
+  /** Also true for a member of a superuser, which can become it with SET ROLE. */
   readonly isSuperuser: boolean
 }
 
 const ADMIN_PRIVILEGES = `
   SELECT rolcreaterole OR rolsuper AS "createsRoles", pg_has_role('pg_read_all_stats', 'USAGE') AS "seesSessions",
-    pg_has_role('pg_signal_backend', 'USAGE') AS "canTerminateSessions", rolsuper AS "isSuperuser"
+    pg_has_role('pg_signal_backend', 'USAGE') AS "canTerminateSessions",
+    EXISTS (SELECT FROM pg_roles r WHERE r.rolsuper AND pg_has_role(r.oid, 'MEMBER')) AS "isSuperuser"
   FROM pg_roles WHERE rolname = current_user`
 
 /** Offers an alternative, because the master user of a managed service often has ADMIN on only one of these two roles. */

@@ -91,6 +91,18 @@ function testPostgresqlAdminUser({ account, asAdmin, createUser, open, problemOf
   const needsAdminOption = async () =>
     (await asAdmin("SELECT WHERE current_setting('server_version_num')::int >= 160000")).length > 0
 
+  test('reports a member of a superuser as one, also through another role', async () => {
+    const login = { username: 'indirect_admin', password: newPassword() }
+    await asAdmin(`${createUser(login.username, login.password)}; ALTER ROLE indirect_admin CREATEROLE;
+      GRANT pg_monitor, pg_signal_backend TO indirect_admin;
+      CREATE ROLE indirect_top SUPERUSER; CREATE ROLE indirect_middle NOINHERIT IN ROLE indirect_top`)
+    onTestFinished(async () => void (await asAdmin('DROP ROLE indirect_middle, indirect_top')))
+    const ask = () => open({ ...login, database: undefined }).converge(OWNER, [])
+    expect(await ask()).toMatchObject({ adminIsSuperuser: false })
+    await asAdmin('GRANT indirect_middle TO indirect_admin')
+    expect(await ask()).toMatchObject({ adminIsSuperuser: true })
+  })
+
   test('a user that the admin user could no longer revoke is reported while its password still works', async () => {
     const database = open()
     const user = account({}, database)

@@ -69,7 +69,7 @@ function checkAdminUser({ status }: AccountSet, object: string): CheckResult | u
   return error(
     'AdminIsSuperuser',
     object,
-    'its admin user is a superuser, so whoever reads the admin Secret or edits the AccountSet controls the whole server',
+    'its admin user is a superuser or a member of one, so whoever reads the admin Secret or edits the AccountSet controls the whole server',
     'create a least-privilege admin user ("Switching from a superuser" in docs/databases/admin-user.md)',
   )
 }
