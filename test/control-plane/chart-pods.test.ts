@@ -1,4 +1,4 @@
-/** The chart's values for pod metadata, scheduling and replicas, and an upgrade from a chart that lacks them. */
+/** The chart's values for pod metadata, scheduling and replicas. */
 import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { parse } from 'yaml'
@@ -9,7 +9,6 @@ import type { Anything } from '../support/kube.ts'
 import { codeOf } from '../support/pages/code.ts'
 import { succeed } from '../support/processes/command.ts'
 import { program } from '../support/tools/programs.ts'
-import { buildRelease } from '../support/tools/releases.ts'
 
 const NAME = 'app.kubernetes.io/name'
 const COMPONENT = 'app.kubernetes.io/component'
@@ -161,7 +160,20 @@ test.each([
   [{ operator: { replicas: -1 } }, '/operator/replicas'],
 ])('the chart rejects %j', (values, message) => expect(render(values)).rejects.toThrow(message))
 
-describe('a release of 0.7.0, upgraded with --reuse-values', () => {
+// A release that has always been upgraded with --reuse-values lacks the values that later versions have added.
+test.each([
+  [{ port: null }, 'port'],
+  [{ ui: null }, 'ui'],
+  [{ monitoring: null }, 'monitoring'],
+  [{ monitoring: { namespaces: null } }, 'namespaces'],
+  [{ rbac: { kubeSystem: null } }, 'kubeSystem'],
+  [{ logins: { replicas: null } }, 'replicas'],
+  [{ operator: { replicas: null } }, 'replicas'],
+])('the chart names the value that is missing with %j', (values, name) =>
+  expect(render(values)).rejects.toThrow(`missing property '${name}'`),
+)
+
+describe('an installed release', () => {
   let plane: ControlPlane
 
   const onCluster = (args: readonly string[], values: object) =>
@@ -172,8 +184,8 @@ describe('a release of 0.7.0, upgraded with --reuse-values', () => {
     return JSON.parse(stdout).items
   }
 
-  async function upgrade(values: object, flag = '--reuse-values'): Promise<Anything[]> {
-    await onCluster(['upgrade', 'mintonce', CHART, flag], values)
+  async function upgrade(values: object): Promise<Anything[]> {
+    await onCluster(['upgrade', 'mintonce', CHART, '--reset-then-reuse-values'], values)
     return readWorkloads()
   }
 
@@ -185,26 +197,11 @@ describe('a release of 0.7.0, upgraded with --reuse-values', () => {
     await plane.apply(
       ['mintonce', 'db'].map((name) => ({ apiVersion: 'v1', kind: 'Namespace', metadata: { name } })),
     )
-    const released = join(await buildRelease('9a559da7'), 'deploy/charts/mintonce')
-    await onCluster(['install', 'mintonce', released], withEveryPod({}))
+    await onCluster(['install', 'mintonce', CHART], withEveryPod({}))
   })
   afterAll(() => plane?.stop())
 
-  test('keeps its replicas, pod metadata and scheduling, as it does with the new defaults', async () => {
-    const summarize = (workloads: readonly Anything[]) =>
-      workloads.map((each) => {
-        const { metadata, spec } = podOf(each)
-        return [each.spec.replicas, metadata, spec.affinity, spec.topologySpreadConstraints]
-      })
-    const before = summarize(await readWorkloads())
-    expect(before).toHaveLength(4)
-    expect(summarize(await upgrade({}))).toEqual(before)
-    const dryRun = ['upgrade', 'mintonce', CHART, '--dry-run=server', '--output=json']
-    const manifestWith = async (flag: string) => JSON.parse(await onCluster([...dryRun, flag], {})).manifest
-    expect(await manifestWith('--reset-then-reuse-values')).toBe(await manifestWith('--reuse-values'))
-  })
-
-  test('accepts the new values, stores their text unchanged, and keeps its selectors', async () => {
+  test('accepts the values, stores their text unchanged, and keeps its selectors', async () => {
     const selectors = ofDeployments(await readWorkloads(), 'selector')
     const workloads = await upgrade({ ...SHARED, logins: { replicas: 2 }, operator: { replicas: 0 } })
     expect(ofDeployments(workloads, 'replicas')).toEqual([2, 2, 0])
@@ -217,7 +214,7 @@ describe('a release of 0.7.0, upgraded with --reuse-values', () => {
   })
 
   test('removes a label that is set to null', async () => {
-    const workloads = await upgrade({ podLabels: { team: null } }, '--reset-then-reuse-values')
+    const workloads = await upgrade({ podLabels: { team: null } })
     expect(workloads.map((each) => podOf(each).metadata.labels.team)).toEqual(Array(4).fill(undefined))
   })
 

@@ -1,8 +1,7 @@
 /** The helper in the install files and in the chart. test/plain-node/1-install/from-a-release.test.ts runs its pod. */
-import { readFile, writeFile } from 'node:fs/promises'
+import { readFile } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
 import { afterAll, beforeAll, expect, test, vi } from 'vitest'
-import { parse, stringify } from 'yaml'
 import { writeManifests } from '../../dev/release/manifests.ts'
 import { parseCommandLine } from '../../src/cli/command-line.ts'
 import { definitionsAreServed } from '../support/control-plane/established.ts'
@@ -137,25 +136,13 @@ test.each([
   expect(helm(`template ${CHART} --set ${values}`)).rejects.toThrow(message),
 )
 
-test('an older release gets the Login controller for chosen namespaces, and Logins outlive both', async () => {
-  await succeed('tar', ['-xf', CHART, '--exclude=logins*'], { cwd: plane.folder })
-  const file = join(plane.folder, 'mintonce/values.yaml')
-  const { variant, env, replicas, networkPolicy, webhooks } = parse(await readFile(file, 'utf8'))
-  const rbac = { engines: true, allNamespaces: true }
-  await writeFile(file, stringify({ variant, env, replicas, rbac, networkPolicy, webhooks }))
-  await helm('install mintonce ./mintonce')
-  const upgrade = (values?: object) => helm(`upgrade mintonce ${CHART} --reuse-values`, values)
+test('an upgrade adds the Login controller for chosen namespaces, and Logins outlive both', async () => {
+  await helm(`install mintonce ${CHART}`)
+  const upgrade = (values: object) => helm(`upgrade mintonce ${CHART} --reuse-values`, values)
   const installed = () => kubectl('get crds,deployments -A -o name -l app.kubernetes.io/component=logins')
-  await upgrade()
   expect(await installed()).toBe('')
 
   await upgrade({ logins: { enabled: true, namespaces: ['shop', 'blog'], accountNamespaces: ['db'] } })
-  // The values that the older release lacks have their defaults.
-  expect(await kubectl('get deployment mintonce-apiserver -n mintonce -o jsonpath={..containerPort}')).toBe(
-    '8443 9090',
-  )
-  expect(await kubectl('get roles -n kube-system -o name')).toContain('mintonce:request-header-reader')
-  expect(await kubectl('get networkpolicy mintonce-logins -n mintonce -o yaml')).toContain('cozy-monitoring')
   const allowedIn = async (resourceAttributes: object) => {
     const items = ['shop', 'blog', 'db', 'mintonce', ''].map((namespace) => ({
       apiVersion: 'authorization.k8s.io/v1',

@@ -484,9 +484,8 @@ describe('the chart', () => {
     return operatorIn(await succeed('helm', args, { cwd: plane.folder, stdin: JSON.stringify(values) }))
   }
 
-  // After --reuse-values, an older release has no value `operator`.
-  test.each([{}, { operator: null }])('has no operator with %j', async (values) => {
-    expect(await render(values)).toEqual({})
+  test('has no operator by default', async () => {
+    expect(await render({})).toEqual({})
   })
 
   test.each(['standalone', 'knative'])('adds install-operator.yaml to the variant %s', async (variant) => {

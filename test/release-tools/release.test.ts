@@ -215,8 +215,6 @@ describe('the chart', () => {
     ['--set ui.enabled=true,variant=knative', { 'Service/mintonce': ['on'] }],
     ['--set ui.enabled=true,env.MINTONCE_UI=off', { 'Deployment/mintonce-apiserver': ['off'] }],
     ['--set ui.enabled=false', {}],
-    // As after an upgrade with --reuse-values.
-    ['--set ui=null', {}],
   ])('with %s, MINTONCE_UI is %j', async (flags, expected) => {
     const found = Object.entries<Anything>(await chart(flags)).flatMap(([name, { spec }]) => {
       const env: Anything[] = spec?.template?.spec.containers[0].env ?? []

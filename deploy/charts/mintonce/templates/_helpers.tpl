@@ -19,10 +19,7 @@
   {{- with $env }}{{ $_ := set $container "env" . }}{{ end }}
 {{- end }}
 
-{{/*
-Takes a pod template, the chart's values, and the values of its controller, which take precedence.
-After --reuse-values, any of these values may be missing.
-*/}}
+{{/* Takes a pod template, the chart's values, and the values of its controller, which take precedence. */}}
 {{- define "mintonce.podTemplate" }}
   {{- $template := first . }}
   {{- $shared := index . 1 }}
@@ -60,10 +57,9 @@ After --reuse-values, any of these values may be missing.
   {{- end }}
 {{- end }}
 
-{{/* After --reuse-values, the value may be missing. */}}
 {{- define "mintonce.page" }}
   {{- $container := first . }}
-  {{- if ((last .).ui | default dict).enabled }}
+  {{- if (last .).ui.enabled }}
     {{- $_ := set $container "env" (append ($container.env | default list) (dict "name" "MINTONCE_UI" "value" "on")) }}
   {{- end }}
 {{- end }}
@@ -76,20 +72,19 @@ After --reuse-values, any of these values may be missing.
   {{- with $values.kinds }}{{ $_ := set (first $webhook.objectSelector.matchExpressions) "values" . }}{{ end }}
 {{- end }}
 
-{{/* Does the same as deploy/port-10250 and deploy/host-network. After --reuse-values, both values may be missing. */}}
+{{/* Does the same as deploy/port-10250 and deploy/host-network. */}}
 {{- define "mintonce.network" }}
   {{- $deployment := first . }}
   {{- $values := last . }}
   {{- $pod := $deployment.template.spec }}
   {{- $container := first $pod.containers }}
-  {{- $port := $values.port | default 8443 | int }}
+  {{- $port := int $values.port }}
   {{- $numbers := dict "https" $port "admission" (eq $port 10250 | ternary 443 9443) "metrics" 9090 }}
 
   {{- if $values.hostNetwork }}
     {{- if eq $port 10250 }}{{ fail "hostNetwork=true needs another port than 10250: the kubelet listens there" }}{{ end }}
     {{- $_ := set $numbers "metrics" (int $values.env.MINTONCE_METRICS_PORT) }}
-    {{- $monitoring := $values.monitoring | default dict }}
-    {{- if and (or $monitoring.serviceMonitor $monitoring.alerts) (not $numbers.metrics) }}
+    {{- if and (or $values.monitoring.serviceMonitor $values.monitoring.alerts) (not $numbers.metrics) }}
       {{- fail "hostNetwork=true turns metrics off: set env.MINTONCE_METRICS_PORT to serve them on the node, or remove monitoring.serviceMonitor and monitoring.alerts" }}
     {{- end }}
     {{- $_ := merge $pod (dict "hostNetwork" true "dnsPolicy" "ClusterFirstWithHostNet") }}
@@ -117,11 +112,11 @@ After --reuse-values, any of these values may be missing.
   {{- $_ := set $container "env" $env }}
 {{- end }}
 
-{{/* Lets monitoring.namespaces read the metrics. If the key is missing, the policy keeps its own list. */}}
+{{/* Lets monitoring.namespaces read the metrics. */}}
 {{- define "mintonce.scrapers" }}
   {{- $policy := first . }}
-  {{- $monitoring := (last .).monitoring | default dict }}
-  {{- if and $policy.ingress (hasKey $monitoring "namespaces") }}
+  {{- $monitoring := (last .).monitoring }}
+  {{- if $policy.ingress }}
     {{- $rules := list }}
     {{- range $policy.ingress }}
       {{- if ne (first .ports).port "metrics" }}{{ $rules = append $rules . }}

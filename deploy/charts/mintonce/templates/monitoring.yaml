@@ -1,6 +1,6 @@
-{{- /* Selects objects from the kustomize output for deploy/monitoring or knative/monitoring. After --reuse-values, any key may be missing. */}}
-{{- $monitoring := .Values.monitoring | default dict }}
-{{- $installed := dict "logins" (.Values.logins | default dict).enabled "operator" (.Values.operator | default dict).enabled }}
+{{- /* Selects objects from the kustomize output for deploy/monitoring or knative/monitoring. */}}
+{{- $monitoring := .Values.monitoring }}
+{{- $installed := dict "logins" .Values.logins.enabled "operator" .Values.operator.enabled }}
 {{- $switches := dict "Service" "serviceMonitor" "ServiceMonitor" "serviceMonitor" "PrometheusRule" "alerts" "ConfigMap" "dashboard" }}
 {{- $manifests := .Files.Get (hasSuffix "knative" .Values.variant | ternary "manifests/monitoring-knative.yaml" "manifests/monitoring.yaml") }}
 

@@ -1,5 +1,5 @@
-{{- /* Makes one copy of deploy/rotate-admin for each entry. After --reuse-values, the value may be missing. */}}
-{{- $operator := .Values.operator | default dict }}
+{{- /* Makes one copy of deploy/rotate-admin for each entry. */}}
+{{- $operator := .Values.operator }}
 {{- if and $operator.rotateAdmin (not $operator.enabled) }}
   {{- fail "operator.rotateAdmin needs operator.enabled=true" }}
 {{- end }}
