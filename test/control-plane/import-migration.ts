@@ -38,8 +38,11 @@ export function setUpMigrations() {
     await Promise.all([running.postgresql?.server.stop(), running.mariadb?.server.stop()])
   })
 
-  return (strategy: Strategy, changeLogin?: (shop: Shop, login: Login) => Promise<Login>) => {
-    const name = `shop${++count}x`
+  return (
+    strategy: Strategy,
+    changeLogin?: (shop: Shop, login: Login) => Promise<Login>,
+    name = `shop${++count}x`,
+  ) => {
     const [host, family] =
       strategy === 'dual-password' ? [running.mariadb, MYSQL] : [running.postgresql, POSTGRESQL]
     const shop = { cluster: running.cluster, host, family, name, database: name }

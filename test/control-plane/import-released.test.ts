@@ -1,25 +1,35 @@
-/** Today's `verify` and `finish`, on folders that version 0.5.0 writes during the test. They have no import.json. */
-import { existsSync } from 'node:fs'
-import { writeFile } from 'node:fs/promises'
+/** Today's `verify` and `finish`, on the folders that version 0.5.0 wrote. They have no import.json. */
+import { cp, glob, readFile, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { expect, test, vi } from 'vitest'
 import { writeRecord } from '../../src/cli/import/record.ts'
 import { readRecord } from '../../src/cli/import/verify/folder.ts'
-import { stepsIn } from '../support/pages/import-steps.ts'
+import { type PrintedStep, stepsIn } from '../support/pages/import-steps.ts'
 import { timeFor } from '../support/soak.ts'
-import { buildRelease } from '../support/tools/releases.ts'
 import { type Migration, setUpMigrations } from './import-migration.ts'
-import { attempt, follow, importLineOf, pathOf, run } from './import-shop.ts'
+import { attempt, follow, pathOf, run, type Shop } from './import-shop.ts'
 
 vi.setConfig({ testTimeout: timeFor(600_000) })
 
-const releasedCli = join(await buildRelease('4e1a3021'), 'dist/cli.js')
+const SAMPLES = join(import.meta.dirname, '../fixtures/import-0.5.0')
 const start = setUpMigrations()
+
+/** Copies the folder that has the shop's name, with this run's server, cluster and pods. Returns the steps that were printed. */
+async function restoreFolder(shop: Shop): Promise<readonly PrintedStep[]> {
+  const [pod] = (await shop.cluster.place.admin.get(`/api/v1/namespaces/${shop.name}/pods`)).items
+  const readAdapted = async (file: string) =>
+    (await readFile(file, 'utf8'))
+      .replace(/(?<=port: |127\.0\.0\.1:)\d+/g, String(shop.host.server.endpoint.port))
+      .replace(/(?<=pod-template-hash=)\w+/g, pod.metadata.labels['pod-template-hash'])
+      .replace(/--kubeconfig=\S+ --context=\S+/g, shop.cluster.flags)
+  await cp(join(SAMPLES, shop.name), pathOf(shop), { recursive: true })
+  for await (const file of glob(pathOf(shop, '**/*.*'))) await writeFile(file, await readAdapted(file))
+  return stepsIn(await readAdapted(join(SAMPLES, `${shop.name}.txt`)))
+}
 
 /** Follows the folder's steps until the application has moved. */
 async function moveWithReleasedImport({ shop, lineOf }: Migration): Promise<void> {
-  const steps = stepsIn(await run(shop, `${process.execPath} ${releasedCli} ${importLineOf(shop)}`))
-  expect(existsSync(pathOf(shop, 'import.json'))).toBe(false)
+  const steps = await restoreFolder(shop)
   const move = steps.findIndex(({ title }) => title.startsWith('Move the applications'))
   await follow(shop, steps.slice(0, move))
 
@@ -37,7 +47,7 @@ async function finishReleasedImport(migration: Migration): Promise<string> {
 }
 
 test('an ordinary owner on PostgreSQL is revoked, but not while a job has its password in PGPASSWORD', async () => {
-  const migration = await start('alternate')
+  const migration = await start('alternate', undefined, 'shop1x')
   const { shop, lineOf, oldCredentials } = migration
   await moveWithReleasedImport(migration)
   const env = [{ name: 'PGPASSWORD', value: oldCredentials.password }]
@@ -57,7 +67,7 @@ test('an ordinary owner on PostgreSQL is revoked, but not while a job has its pa
 })
 
 test('a kept MariaDB user gets its first rotation, and logins.yaml loses its comment', async () => {
-  const migration = await start('dual-password')
+  const migration = await start('dual-password', undefined, 'shop2x')
   await finishReleasedImport(migration)
   await migration.expectFinished()
   const final = await migration.readFile('last-step/logins.yaml')
@@ -65,19 +75,23 @@ test('a kept MariaDB user gets its first rotation, and logins.yaml loses its com
 })
 
 test('a MariaDB user at a specific host is locked', async () => {
-  const migration = await start('dual-password', async ({ host, database }, { username, password }) => {
-    const account = `${username}_at@'127.0.0.1'`
-    await host.server.asAdmin(
-      `CREATE USER ${account} IDENTIFIED BY '${password}'; GRANT SELECT, INSERT ON ${database}.* TO ${account}`,
-    )
-    return { username: `${username}_at`, password }
-  })
+  const migration = await start(
+    'dual-password',
+    async ({ host, database }, { username, password }) => {
+      const account = `${username}_at@'127.0.0.1'`
+      await host.server.asAdmin(
+        `CREATE USER ${account} IDENTIFIED BY '${password}'; GRANT SELECT, INSERT ON ${database}.* TO ${account}`,
+      )
+      return { username: `${username}_at`, password }
+    },
+    'shop3x',
+  )
   expect(await finishReleasedImport(migration)).toContain('is locked at every host')
   await migration.expectFinished()
 })
 
 test("MariaDB's root is never locked", async () => {
-  const migration = await start('dual-password', async ({ host }) => host.admin)
+  const migration = await start('dual-password', async ({ host }) => host.admin, 'shop4x')
   expect(await finishReleasedImport(migration)).toContain('root is an admin user')
 
   // Not even if import.json asks for it.
