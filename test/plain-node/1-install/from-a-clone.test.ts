@@ -6,14 +6,12 @@ import { afterAll, beforeAll, expect, test } from 'vitest'
 import { caCertificate } from '../../../src/node/certificates.ts'
 import type { Anything } from '../../support/kube.ts'
 import { get, kubectl, passwordsIn, patch, retry, rolledOut } from '../../support/node/cluster.ts'
-import { IMAGES } from '../../support/node/images.ts'
 import { API_PODS, everything, open } from '../../support/node/install.ts'
 import type { Followed } from '../../support/pages/follow.ts'
 import { accepts } from '../../support/passwords/verify.ts'
 import { succeed } from '../../support/processes/command.ts'
 import { sized } from '../../support/soak.ts'
 import { withoutMintonce } from '../states.ts'
-import { expectUpgradeLosesNothing } from './upgrade.ts'
 
 const MINT = '/apis/credentials.cozystack.io/v1alpha1/namespaces/trial/credentials/web/mint'
 const CA_SECRET = '-n mintonce secret mintonce-ca'
@@ -160,9 +158,3 @@ test('uninstalling removes all of mintonce but keeps the account Secret', async 
   await expectStored(minted)
   expect(page.left('install')).toEqual([])
 })
-
-// Only the test node has the release's image.
-test.runIf(process.env.TEST_IMAGE === IMAGES.mintonce)(
-  'an upgrade from an earlier release loses nothing under a stream of mints',
-  () => expectUpgradeLosesNothing(page),
-)

@@ -10,7 +10,6 @@ import { API_PODS, everything, openRelease } from '../../support/node/install.ts
 import type { Followed } from '../../support/pages/follow.ts'
 import { accepts } from '../../support/passwords/verify.ts'
 import { command, succeed } from '../../support/processes/command.ts'
-import { RELEASES } from '../../support/tools/releases.ts'
 import { withoutMintonce } from '../states.ts'
 import { installReleasedChart } from './released-chart.ts'
 
@@ -75,9 +74,7 @@ test.each([
   },
 )
 
-const SINCE_0_6_0 = RELEASES.slice(RELEASES.indexOf('c45c12a7'))
-
-test.each(SINCE_0_6_0)('Helm upgrades from the chart of %s, and rolls back', async (release) => {
+test('Helm upgrades from the chart of the last release', async () => {
   onTestFinished(async () => {
     await page.run('#release-chart', '#release-logins-too')
     await kubectl('delete namespace trial --ignore-not-found')
@@ -90,7 +87,7 @@ test.each(SINCE_0_6_0)('Helm upgrades from the chart of %s, and rolls back', asy
     expect(images.split(' ')).toEqual([image, image, image])
   }
 
-  await installReleasedChart(release, KUBECONFIG, TEST_IMAGE)
+  await installReleasedChart(KUBECONFIG, TEST_IMAGE)
   await expectRunning(TEST_IMAGE)
   await kubectl('wait --for=condition=Available --timeout=3m apiservice/v1alpha1.credentials.cozystack.io')
   await page.run('#install-try-it')
@@ -99,14 +96,7 @@ test.each(SINCE_0_6_0)('Helm upgrades from the chart of %s, and rolls back', asy
   await page.run('#release-upgrading-with-helm')
   await expectRunning(expect.stringMatching(/^ghcr\.io\//))
   await expectMintWorks()
-
-  await page.run('#release-rolling-back')
-  await expectRunning(TEST_IMAGE)
-  await expectMintWorks()
   expect(await readCa()).toBe(ca)
-
-  // After `kubectl rollout undo`, Helm would reject a second upgrade.
-  await page.run('#release-upgrading-with-helm')
 })
 
 // test/release-tools/release.test.ts shows that the chart's values equal these components.

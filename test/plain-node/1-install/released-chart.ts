@@ -2,18 +2,14 @@ import { delimiter, dirname, join } from 'node:path'
 import { scratchFolder } from '../../../dev/release/common.ts'
 import { succeed } from '../../support/processes/command.ts'
 import { program } from '../../support/tools/programs.ts'
-import { buildRelease, type Release } from '../../support/tools/releases.ts'
+import { buildRelease, LAST_RELEASE } from '../../support/tools/releases.ts'
 
-/** Builds the chart of a release with that release's own script, and installs all three components from it. */
-export async function installReleasedChart(
-  release: Release,
-  kubeconfig: string,
-  image: string,
-): Promise<void> {
+/** Builds the chart of the last release with that release's own script, and installs all three components from it. */
+export async function installReleasedChart(kubeconfig: string, image: string): Promise<void> {
   await using out = await scratchFolder()
   const tools = [await program('kubectl'), await program('helm')].map(dirname)
   const options = {
-    cwd: await buildRelease(release),
+    cwd: await buildRelease(LAST_RELEASE),
     env: { PATH: [...tools, process.env.PATH].join(delimiter) },
   }
   const script = "require('./dev/release/manifests.ts').writeManifests(...process.argv.slice(1))"

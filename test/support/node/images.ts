@@ -11,7 +11,7 @@ import { fromDebian, listWithDependencies, unpackFromDebian } from '../tools/deb
 import { goTools } from '../tools/go.ts'
 import { buildInputs } from '../tools/own-build.ts'
 import { installed } from '../tools/path.ts'
-import { buildRelease, UPGRADED_RELEASE } from '../tools/releases.ts'
+import { buildRelease, LAST_RELEASE } from '../tools/releases.ts'
 
 export const KNATIVE_PARTS = ['activator', 'autoscaler', 'controller', 'queue', 'webhook']
 
@@ -19,8 +19,6 @@ export const KNATIVE_PARTS = ['activator', 'autoscaler', 'controller', 'queue', 
 export const IMAGES = {
   node: 'docker.io/library/node:24',
   postgres: 'ghcr.io/cloudnative-pg/postgresql:15-minimal-trixie',
-  /** The same image, under the tag that released manifests name. */
-  releasedPostgres: 'ghcr.io/cloudnative-pg/postgresql:15',
   /** Lacks the public image's entry point, so a pod must bring its own command. */
   plainPostgres: 'docker.io/library/postgres:15',
   postgres18: 'ghcr.io/cloudnative-pg/postgresql:18-minimal-trixie',
@@ -48,7 +46,7 @@ export const IMAGES = {
   knative: (part: string) => `gcr.io/knative-releases/knative.dev/serving/cmd/${part}:v1.15.2`,
   pause: 'dev.local/pause:1',
   smallest: 'dev.local/smallest:1',
-  released: `dev.local/released:${UPGRADED_RELEASE}`,
+  released: `dev.local/released:${LAST_RELEASE}`,
   /** The name in the install pages. */
   mintonce: `registry.example.org/mintonce:${VERSION}`,
 } as const
@@ -64,7 +62,6 @@ const SCRATCH = ['/dev/shm', 'mintonce-image.'] as const
 const OF_DEBIAN = [
   IMAGES.node,
   IMAGES.postgres,
-  IMAGES.releasedPostgres,
   IMAGES.plainPostgres,
   IMAGES.mariadb,
   IMAGES.nginx,
@@ -124,11 +121,9 @@ async function mintonce(): Promise<Archive> {
   return image
 }
 
-/** An earlier release, from its own Dockerfile. */
+/** The last release, from its own Dockerfile. */
 function released(): Promise<Archive> {
-  return build([IMAGES.released], [], async (scratch) =>
-    onDebian(scratch, await buildRelease(UPGRADED_RELEASE)),
-  )
+  return build([IMAGES.released], [], async (scratch) => onDebian(scratch, await buildRelease(LAST_RELEASE)))
 }
 
 async function onDebian(scratch: string, checkout: string): Promise<readonly string[]> {

@@ -136,7 +136,7 @@ export async function issueCertificate(): Promise<void> {
 }
 
 /** Stands in for cert-manager's cainjector. */
-export async function injectCa(object: string): Promise<void> {
+async function injectCa(object: string): Promise<void> {
   const { metadata, webhooks } = await retry(() => get(object))
   const [namespace, name] = metadata.annotations['cert-manager.io/inject-ca-from'].split('/')
   const { spec } = await get(`-n ${namespace} certificates.cert-manager.io ${name}`)

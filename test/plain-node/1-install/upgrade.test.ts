@@ -1,0 +1,224 @@
+/**
+ * Follows docs/installation/upgrading.md from the pods of the last release, which serve its quick start. Meanwhile,
+ * accounts get one password after another, a team member logs in with each of theirs, and the application keeps connecting.
+ */
+import { spawn } from 'node:child_process'
+import { cp, readFile, writeFile } from 'node:fs/promises'
+import { join } from 'node:path'
+import { createInterface } from 'node:readline'
+import { setTimeout as sleep } from 'node:timers/promises'
+import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest'
+import { openCluster } from '../../../src/cli/shared/cluster/connect.ts'
+import { KUBE_ORIGIN } from '../../../src/k8s/send.ts'
+import { newPassword } from '../../support/databases/server.ts'
+import type { Anything } from '../../support/kube.ts'
+import { apply, get, kubectl, patch, retry, rolledOut } from '../../support/node/cluster.ts'
+import { IMAGES } from '../../support/node/images.ts'
+import { open } from '../../support/node/install.ts'
+import type { Followed } from '../../support/pages/follow.ts'
+import { accepts } from '../../support/passwords/verify.ts'
+import { sized, timeFor } from '../../support/soak.ts'
+import { buildRelease, LAST_RELEASE } from '../../support/tools/releases.ts'
+import { hostOf, query, uriOf } from '../session.ts'
+import { withoutMintonce, withoutOperator } from '../states.ts'
+import { expectApplicationAs, listApplicationPods, readDelivered } from './quick-start.ts'
+
+const CREDENTIALS = `${KUBE_ORIGIN}/apis/credentials.cozystack.io/v1alpha1/namespaces/db/credentials`
+const TEAM = 'orders.analysts'
+const BUSY = ['one', 'two', 'three']
+/** Only the release writes to this account until the upgrade is over. */
+const IDLE = 'idle'
+/** Between two mints for one account. */
+const PAUSE_MS = sized({ usual: 400, soak: 100 })
+/** Two replicas of the mint service, the Login controller and the operator. */
+const POD_COUNT = 4
+
+let page: Followed
+let cluster: Awaited<ReturnType<typeof openCluster>>
+
+const accountSecret = (name: string) => ({
+  apiVersion: 'v1',
+  kind: 'Secret',
+  metadata: {
+    name: `${name}.account`,
+    namespace: 'db',
+    labels: { 'credentials.cozystack.io/account': 'true' },
+    annotations: { 'credentials.cozystack.io/format': 'scram-sha-256' },
+  },
+  data: { username: btoa(name) },
+})
+
+/** kubectl repeats some requests, which would hide a failure. */
+async function call(path: string, init: RequestInit = {}): Promise<Anything> {
+  const response = await cluster.fetch(new Request(`${CREDENTIALS}/${path}`, init))
+  if (!response.ok) throw new Error(`${path}: ${response.status} ${await response.text()}`)
+  return response.json()
+}
+
+const post = (path: string) =>
+  call(path, { method: 'POST', headers: { 'Content-Type': 'application/json' }, body: '{}' })
+
+async function setImage(deploy: string, image: string): Promise<void> {
+  const file = join(deploy, 'image/kustomization.yaml')
+  const [name, tag] = image.split(':')
+  const lines = `    newName: ${name}\n    newTag: "${tag}"`
+  await writeFile(file, (await readFile(file, 'utf8')).replace(/^ +newTag: .*/m, lines))
+}
+
+/** Waits until all pods of mintonce name this image. Returns the digest of what the kubelet has started in them. */
+function untilRunning(image: string): Promise<string> {
+  return retry(async () => {
+    const pods: Anything[] = (await get('-n mintonce pods -l app.kubernetes.io/name=mintonce')).items
+    expect(pods.map(({ spec }) => spec.containers[0].image)).toEqual(Array(POD_COUNT).fill(image))
+    const containers = pods.map(({ status }) => status.containerStatuses[0])
+    const { imageID } = containers[0]
+    expect(containers).toMatchObject(Array(POD_COUNT).fill({ ready: true, imageID }))
+    return imageID.replace(/.*@/, '')
+  })
+}
+
+/** Collects the verifier of every version of the account's Secret. The first version has none. */
+async function watchVerifiers(name: string): Promise<readonly string[]> {
+  const args = ['-n', 'db', 'get', 'secret', `${name}.account`, '--watch']
+  const child = spawn('kubectl', [...args, '-o', 'jsonpath={.data.password}{"\\n"}'])
+  onTestFinished(() => void child.kill())
+  const verifiers: string[] = []
+  createInterface(child.stdout).on('line', (line) => verifiers.push(atob(line)))
+  await retry(async () => expect(verifiers).toEqual(['']))
+  return verifiers
+}
+
+const readAuthority = async () => [
+  (await get('apiservice v1alpha1.credentials.cozystack.io')).spec.caBundle,
+  (await get('-n mintonce secret mintonce-ca')).data,
+]
+
+/** Mints a password for a team member, and logs in once as soon as it is reported as applied. */
+async function mintAndLogIn(host: string): Promise<void> {
+  const { status } = await post(`${TEAM}/mint`)
+  while ((await call(TEAM)).status.conditions[0].status !== 'True') await sleep(PAUSE_MS)
+  expect(await query(uriOf(host, status))).toBe(status.username)
+}
+
+/** Repeats each action from before `work` until after it. Returns their errors. */
+async function listFailuresDuring(
+  actions: readonly (() => Promise<unknown>)[],
+  work: () => Promise<void>,
+): Promise<readonly string[]> {
+  const failures: string[] = []
+  let isDone = false
+  const streams = actions.map((action) => ({ action, count: 0 }))
+  const running = streams.map(async (stream) => {
+    for (; !isDone; stream.count += 1) {
+      await stream.action().catch((error) => failures.push(String(error)))
+      await sleep(PAUSE_MS)
+    }
+  })
+  const fiveMore = () =>
+    Promise.all(
+      streams.map((stream) => {
+        const wanted = stream.count + 5
+        return retry(async () => expect(stream.count).toBeGreaterThan(wanted))
+      }),
+    )
+  try {
+    await fiveMore()
+    await work()
+    await fiveMore()
+  } finally {
+    isDone = true
+  }
+  await Promise.all(running)
+  console.log(`mints of each stream: ${streams.map(({ count }) => count).join(', ')}`)
+  return failures
+}
+
+const listRejectedLogins = async () => (await kubectl('-n db logs orders-0')).match(/.*FATAL: .*/g) ?? []
+
+// Only the test node has the release's image.
+describe.runIf(process.env.TEST_IMAGE === IMAGES.mintonce)('an upgrade from the last release', () => {
+  beforeAll(async () => {
+    await withoutOperator()
+    await withoutMintonce()
+    page = await open('docs/installation/upgrading.md')
+    await setImage(join(page.folder, 'deploy'), IMAGES.mintonce)
+
+    const release = await buildRelease(LAST_RELEASE)
+    const deploy = join(page.folder, 'released')
+    await cp(join(release, 'deploy'), deploy, { recursive: true })
+    await setImage(deploy, IMAGES.released)
+    await kubectl('apply -k', join(deploy, 'complete'))
+    await rolledOut('mintonce')
+
+    await kubectl('apply -f', join(release, 'examples/getting-started'))
+    const stringData = { username: 'postgres', password: newPassword() }
+    const metadata = { name: 'orders-admin', namespace: 'db' }
+    await apply([{ apiVersion: 'v1', kind: 'Secret', metadata, stringData }])
+    await apply([...BUSY, IDLE].map(accountSecret))
+    await rolledOut('shop')
+    await kubectl('-n shop wait --for=condition=Ready --timeout=3m login/orders')
+    cluster = await openCluster({ path: process.env.KUBECONFIG, context: undefined })
+  }, timeFor(900_000))
+
+  afterAll(async () => {
+    await withoutOperator()
+    await withoutMintonce()
+    await page?.remove()
+  })
+
+  test('replaces every pod under a stream of mints, without a failed request or login', {
+    timeout: timeFor(900_000),
+  }, async () => {
+    const readKept = () => Promise.all([readAuthority(), readDelivered(), listApplicationPods()])
+    for (const verb of ['mint', 'revoke', 'mint']) await post(`${IDLE}/${verb}`)
+    const before = {
+      digest: await untilRunning(IMAGES.released),
+      idle: await call(IDLE),
+      kept: await readKept(),
+      rejected: await listRejectedLogins(),
+    }
+    const host = await hostOf('-n db pods -l app=orders')
+    const accounts = await Promise.all(
+      BUSY.map(async (name) => ({ name, verifiers: await watchVerifiers(name), passwords: [] as string[] })),
+    )
+    const mints = accounts.map(({ name, passwords }) => async () => {
+      passwords.push((await post(`${name}/mint`)).status.password)
+    })
+
+    const failures = await listFailuresDuring([...mints, () => mintAndLogIn(host)], async () => {
+      await page.run('#upgrading-apply')
+      // Both builds may have the same version number.
+      expect(await untilRunning(IMAGES.mintonce)).not.toBe(before.digest)
+    })
+
+    expect(failures).toEqual([])
+    expect(await listRejectedLogins()).toEqual(before.rejected)
+    expect(await readKept()).toEqual(before.kept)
+    await expectApplicationAs('web-a')
+    for (const { name, verifiers, passwords } of accounts) {
+      const { data } = await get(`-n db secret ${name}.account`)
+      await retry(async () => expect(verifiers.at(-1)).toBe(atob(data.password)))
+      // Each write has its response, and each response has its write.
+      const matches = verifiers.slice(1).map((verifier, index) => accepts(verifier, passwords[index] ?? ''))
+      expect(matches).toEqual(passwords.map(() => true))
+    }
+
+    const { spec, status } = before.idle
+    expect(status.history).toHaveLength(3)
+    expect(await call(IDLE)).toMatchObject({ spec, status: { ...status, conditions: expect.anything() } })
+    await post(`${IDLE}/mint`)
+    expect((await call(IDLE)).status.history.slice(1)).toEqual(status.history)
+  })
+
+  test('the new pods rotate the password that the release delivered, without a failed login', async () => {
+    const [old, rejected] = [await readDelivered(), await listRejectedLogins()]
+    await patch('-n shop login/orders', { spec: { rotation: { request: 'after-the-upgrade' } } })
+    await kubectl('-n shop wait --for=condition=Ready --timeout=5m login/orders')
+    await expectApplicationAs('web-b')
+    expect(await listRejectedLogins()).toEqual(rejected)
+
+    const uri = uriOf(await hostOf('-n db pods -l app=orders'), old)
+    await retry(async () => expect(await query(uri)).toContain('FATAL'))
+    await retry(async () => expect(await listRejectedLogins()).not.toEqual(rejected))
+  })
+})
