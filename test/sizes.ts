@@ -37,7 +37,7 @@ export const USUAL_FILES: Readonly<Record<string, readonly string[]>> = {
   unit: ['**/*'],
   sandbox: ['**/*'],
   processes: ['**/!(overload|dev-worker)'],
-  'released-builds': ['last-release/!(stored-data)', 'upgrading/from-0.10.0'],
+  'released-builds': ['last-release/*', 'upgrading/*'],
   'control-plane': [
     ...LOCAL_FILES['control-plane'].filter((name) => !['logins-process', 'operations'].includes(name)),
     'availability/outcomes/single-events',
@@ -48,7 +48,7 @@ export const USUAL_FILES: Readonly<Record<string, readonly string[]>> = {
   ],
   engines: ['account-sets/*', 'import/{mysql,postgresql}', 'kubectl-clients', 'minted'],
   browser: ['bundles', 'sandbox'],
-  'plain-node': ['1-install/from-a-clone', '1-install/account-sets'],
+  'plain-node': ['1-install/from-a-clone', '1-install/account-sets', '1-install/upgrade'],
 }
 
 const SELECTED_FILES: typeof USUAL_FILES = IS_LOCAL_RUN ? LOCAL_FILES : USUAL_FILES
@@ -67,8 +67,9 @@ export const LONGEST_FILES: readonly string[] = [
   'engines/account-sets/escalation',
   'engines/import/clients',
   'engines/remedies',
-  'released-builds/earlier-releases/formats-8-and-9',
-  'released-builds/upgrading/from-0.10.0',
+  'released-builds/stored-data/formats-3-to-7',
+  'released-builds/stored-data/formats-8-and-9',
+  'released-builds/upgrading/from-0.11.0',
   'control-plane/contract-bundle',
   'control-plane/availability/outcomes/single-events',
   'control-plane/availability/outcomes/pairs',

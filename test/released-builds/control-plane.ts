@@ -1,5 +1,4 @@
 /** A real control plane, for what the sandbox lacks: CRDs, admission policies, workloads and the aggregation layer. */
-import { existsSync } from 'node:fs'
 import { mkdtemp, readFile, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { inject, vi } from 'vitest'
@@ -14,7 +13,7 @@ import { succeed } from '../support/processes/command.ts'
 import type { RunningEntry } from '../support/processes/entry.ts'
 import type { Version } from '../support/tools/releases.ts'
 import { folderOf } from './builds.ts'
-import { openShell, startServer, type Versions } from './installation.ts'
+import { openShell, startServer } from './installation.ts'
 
 /** There is no node, so the server, the helper and the operator are processes of the test. */
 const NEEDS_PODS = /^(Deployment|Service|APIService|NetworkPolicy|PodDisruptionBudget)$/
@@ -51,18 +50,14 @@ export async function startRealCluster() {
       key === 'subresources' ? undefined : value,
     )
     const objects = [JSON.parse(engine)]
-    const hasOperator = existsSync(join(folderOf(version), 'deploy/operator'))
-    for (const folder of hasOperator ? ['deploy/complete'] : ['deploy/standalone', 'deploy/logins']) {
-      const built = await succeed(inject('kubectl'), ['kustomize', join(folderOf(version), folder)])
-      objects.push(...objectsIn(built).filter(({ kind }) => !NEEDS_PODS.test(kind)))
-    }
+    const built = await succeed(inject('kubectl'), ['kustomize', join(folderOf(version), 'deploy/complete')])
+    objects.push(...objectsIn(built).filter(({ kind }) => !NEEDS_PODS.test(kind)))
     await plane.apply(objects)
     await plane.kubectl(['wait', '--for=condition=Established', 'crd', '--all'])
     await writeKubeconfig(helper, 'mintonce', { token: await plane.tokenOf('mintonce', 'mintonce-logins') })
-    if (hasOperator)
-      await writeKubeconfig(operator, 'mintonce', {
-        token: await plane.tokenOf('mintonce', 'mintonce-operator'),
-      })
+    await writeKubeconfig(operator, 'mintonce', {
+      token: await plane.tokenOf('mintonce', 'mintonce-operator'),
+    })
 
     const tokenFile = join(plane.folder, 'function.token')
     await writeFile(tokenFile, await plane.tokenOf('mintonce', 'mintonce'))
@@ -84,11 +79,11 @@ export async function startRealCluster() {
   }
 
   /** A shell for a program, with a new namespace. */
-  async function shell(versions: Versions) {
-    await install(versions.server)
+  async function shell(version: Version) {
+    await install(version)
     const folder = await mkdtemp(join(plane.folder, 'program.'))
     const { metadata } = await admin.create('/api/v1/namespaces', { metadata: { generateName: 'program-' } })
-    return openShell(folder, versions, {
+    return openShell(folder, version, {
       NAMESPACE: metadata.name,
       KUBECONFIG: await writeKubeconfig(join(folder, 'admin.kubeconfig'), metadata.name),
       HELPER: helper,

@@ -16,7 +16,7 @@ import { type Anything, adminOf } from '../support/kube.ts'
 import type { Finished } from '../support/processes/command.ts'
 import { startEntry } from '../support/processes/entry.ts'
 import { ROOT } from '../support/root.ts'
-import type { Release, Version } from '../support/tools/releases.ts'
+import { LAST_RELEASE, type Version } from '../support/tools/releases.ts'
 import { folderOf } from './builds.ts'
 
 /** Loads a module or a JSON file of a version. */
@@ -41,21 +41,17 @@ async function listen(server: Server): Promise<string> {
   return `https://127.0.0.1:${(server.address() as AddressInfo).port}`
 }
 
-/** A Kubernetes API with the roles, example definitions and example tenant of a release, until the test ends. */
-export async function startCluster(release: Release) {
+/** A Kubernetes API with the roles, example definitions and example tenant of the last release, until the test ends. */
+export async function startCluster() {
   const folder = await mkdtemp(join(tmpdir(), 'mintonce-compat.'))
   onTestFinished(() => rm(folder, { recursive: true }))
 
-  const {
-    exampleTenant,
-    exampleSecret = [],
-    exampleUsers,
-    // The name before 0.6.0.
-    exampleFunction,
-    exampleMintService = exampleFunction,
-  } = load(release, 'src/sandbox/example.ts')
+  const { exampleTenant, exampleSecret, exampleUsers, exampleMintService } = load(
+    LAST_RELEASE,
+    'src/sandbox/example.ts',
+  )
   const manifests = exampleTenant().concat(exampleSecret)
-  for await (const file of glob(`${folderOf(release)}/deploy/{base/rbac/*,trust-anchor/rbac}.yaml`))
+  for await (const file of glob(`${folderOf(LAST_RELEASE)}/deploy/{base/rbac/*,trust-anchor/rbac}.yaml`))
     manifests.push(...objectsIn(await readFile(file, 'utf8')))
   const sandbox = createSandbox({
     manifests,
@@ -94,16 +90,14 @@ export async function startCluster(release: Release) {
 }
 
 export interface Versions {
-  /** The version that set up the cluster. */
-  readonly release: Release
-  /** The version of the npm package: the commands, the plug-ins and the client. */
+  /** The version of the npm package: the commands, the plugins and the client. */
   readonly tools: Version
   readonly server: Version
 }
 
 /** A cluster, two servers and the npm package. `programs/README.md` says what a program finds there. */
-export async function install({ release, tools, server }: Versions) {
-  const cluster = await startCluster(release)
+export async function install({ tools, server }: Versions) {
+  const cluster = await startCluster()
   const { folder, tls } = cluster
   const plain = await cluster.serve(server, {
     MINTONCE_EVENTS_KEYS: 'the-key-for-events',
@@ -128,15 +122,11 @@ export async function install({ release, tools, server }: Versions) {
     SILENT: await listen(createTcpServer((socket) => socket.resume().on('error', () => {}))),
   }
 
-  return { ...cluster, addresses, bash: await openShell(folder, { release, tools }, addresses) }
+  return { ...cluster, addresses, bash: await openShell(folder, tools, addresses) }
 }
 
 /** Installs the npm package in `folder`. Returns a function that runs bash there, after the prelude. */
-export async function openShell(
-  folder: string,
-  { release, tools }: Omit<Versions, 'server'>,
-  variables: Readonly<Record<string, string>>,
-) {
+export async function openShell(folder: string, tools: Version, variables: Readonly<Record<string, string>>) {
   const bin = join(folder, 'node_modules/.bin')
   await mkdir(bin, { recursive: true })
   await symlink(folderOf(tools), join(folder, 'node_modules/mintonce'))
@@ -150,7 +140,7 @@ export async function openShell(
     HOME: folder,
     PATH: [bin, dirname(inject('kubectl')), process.env.PATH].join(':'),
     BASH_ENV: join(import.meta.dirname, 'programs/prelude.sh'),
-    RELEASED: folderOf(release),
+    RELEASED: folderOf(LAST_RELEASE),
   }
 
   // It inherits nothing that could lead to another cluster.

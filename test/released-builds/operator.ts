@@ -43,9 +43,7 @@ async function changesStatus(admin: Admin, request: Request): Promise<boolean> {
   if (request.method !== 'PUT' || !pathname.endsWith('/status')) return false
   const before: Anything = await admin.get(pathname).catch(() => ({}))
   const after: Anything = await request.clone().json()
-  // A release up to 0.10.0 drops this field whenever it writes a status, and today's operator restores it at its next resync.
-  const withoutNewField = (status: Anything) => ({ ...status, adminIsSuperuser: undefined })
-  return !isDeepStrictEqual(withoutNewField(before.status), withoutNewField(after.status))
+  return !isDeepStrictEqual(before.status, after.status)
 }
 
 /** With the rights that are installed. A proxy notes its calls to Kubernetes. */

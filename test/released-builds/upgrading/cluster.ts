@@ -1,5 +1,5 @@
 /**
- * A real API server on which docs/installation/upgrading.md is followed, from a clone of this build and a clone of an older release.
+ * A real API server on which docs/installation/upgrading.md is followed, from a clone of this build and a clone of the last release.
  * There is no node, so the three components run as processes.
  */
 import { cp, mkdtemp, rm } from 'node:fs/promises'
@@ -10,7 +10,7 @@ import { type ControlPlane, startControlPlane } from '../../support/control-plan
 import { adminOf } from '../../support/kube.ts'
 import { type Followed, follow } from '../../support/pages/follow.ts'
 import { freePorts } from '../../support/processes/ports.ts'
-import type { Release, Version } from '../../support/tools/releases.ts'
+import { LAST_RELEASE, type Version } from '../../support/tools/releases.ts'
 import { folderOf } from '../builds.ts'
 import { imageOf, runDeployments } from '../deployments.ts'
 import { openShell } from '../installation.ts'
@@ -28,7 +28,7 @@ async function openClone(plane: ControlPlane, version: Version, port: number): P
   return clone
 }
 
-export async function startCluster(release: Release) {
+export async function startCluster() {
   const [port = 0] = await freePorts(1)
   const plane = await startControlPlane({
     isPlain: true,
@@ -38,7 +38,7 @@ export async function startCluster(release: Release) {
   const deployments = runDeployments(plane, port)
   const stopReporting = reportPods(plane)
   const newClone = await openClone(plane, 'today', port)
-  const oldClone = await openClone(plane, release, port)
+  const oldClone = await openClone(plane, LAST_RELEASE, port)
   let bash: Awaited<ReturnType<typeof openShell>>
 
   /** Restarts the components, expects that their Deployments specify this version, and switches to its commands. */
@@ -46,13 +46,13 @@ export async function startCluster(release: Release) {
     expect(await deployments.restart()).toEqual([version, version, version])
     const folder = await mkdtemp(join(plane.folder, 'shell.'))
     const variables = { NAMESPACE: 'db', KUBECONFIG: plane.kubeconfig }
-    bash = await openShell(folder, { release, tools: version }, variables)
+    bash = await openShell(folder, version, variables)
   }
 
   async function installRelease(): Promise<void> {
     await succeed(plane, ['apply', '-k', join(oldClone.folder, 'deploy/complete')])
     await succeed(plane, ['wait', '--for=condition=Established', 'crd', '--all'])
-    await switchTo(release)
+    await switchTo(LAST_RELEASE)
     for (const name of ['db', 'shop']) await admin.create('/api/v1/namespaces', { metadata: { name } })
   }
 

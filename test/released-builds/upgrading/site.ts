@@ -25,7 +25,6 @@ const memberOf = (site: Site) => members.get(site) as Login
 
 const pathOf = ({ name }: Site) => `${setsIn('db')}/${name}`
 export const loginPathOf = ({ name }: Application) => `/apis/${API_VERSION}/namespaces/shop/logins/${name}`
-export const readStatus = async (site: Site) => (await site.cluster.admin.get(pathOf(site))).status
 
 /** The `Ready` condition, if it describes the current spec. */
 async function readReady({ cluster }: Site, path: string) {
@@ -77,7 +76,7 @@ export async function addApplications<Name extends string>(site: Site, names: re
   return Object.fromEntries(applications) as Record<Name, Application>
 }
 
-export async function changeSpec(site: Site, change: (spec: Anything) => void): Promise<void> {
+async function changeSpec(site: Site, change: (spec: Anything) => void): Promise<void> {
   await site.cluster.admin.change(pathOf(site), ({ spec }) => change(spec))
   await expect.poll(() => readReady(site, pathOf(site)), SOON).toMatchObject({ status: 'True' })
 }
@@ -103,12 +102,12 @@ export async function delivered(application: Application): Promise<Login> {
 
 export const admits = ({ server }: Site, { username, password }: Login) => server.admits(username, password)
 
-export async function query({ server }: Site, { username, password }: Login, database: string, sql: string) {
+async function query({ server }: Site, { username, password }: Login, database: string, sql: string) {
   await runOnce(await server.connect(username, password, { database }), sql)
 }
 
 /** Whether the team member can read the table. */
-export const canRead = (site: Site, database: string, table: string): Promise<boolean> =>
+const canRead = (site: Site, database: string, table: string): Promise<boolean> =>
   query(site, memberOf(site), database, `SELECT * FROM ${table}`).then(
     () => true,
     (error) => (/denied/.test(String(error)) ? false : Promise.reject(error)),

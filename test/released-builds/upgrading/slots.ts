@@ -7,18 +7,19 @@ import { admits, mint, type Site } from './site.ts'
 
 /** It differs from the site's team member, whose password must outlast a revocation of the jobs. */
 export const JOB_IDENTITY = 'pipeline'
-const AS_JOB = `--as=${JOB_IDENTITY} --as-group=system:masters`
+const flagsFor = (identity: string) => `--as=${identity} --as-group=system:masters`
 
 export interface Slot extends Login {
   readonly site: Site
+  readonly identity: string
   /** The id of the password. */
   readonly id: string
   readonly session: Client
 }
 
-export async function holdSlot(site: Site): Promise<Slot> {
-  const { username, password, id } = await mint(site, 'analysts', `--parallel ${AS_JOB}`)
-  return { site, username, password, id, session: await site.server.connect(username, password) }
+export async function holdSlot(site: Site, identity = JOB_IDENTITY): Promise<Slot> {
+  const { username, password, id } = await mint(site, 'analysts', `--parallel ${flagsFor(identity)}`)
+  return { site, identity, username, password, id, session: await site.server.connect(username, password) }
 }
 
 /** Revokes the password by its id, as a job does when it ends. Resolves when the password no longer works. */
@@ -26,8 +27,18 @@ export async function releaseSlot(slot: Slot): Promise<void> {
   const { cluster, name } = slot.site
   const body = JSON.stringify({ spec: { preconditions: { id: slot.id } } })
   const path = `${credentialsIn('db')}/${name}.analysts/revoke`
-  await cluster.run(`kubectl create --raw ${path} -f - ${AS_JOB} <<<'${body}'`)
+  await cluster.run(`kubectl create --raw ${path} -f - ${flagsFor(slot.identity)} <<<'${body}'`)
   await expect.poll(() => admits(slot.site, slot), SOON).toBe(false)
+}
+
+/** Expects that the mint service still finds the slot of each of these passwords by its id. */
+export async function expectIdsKnown(slots: readonly Slot[]): Promise<void> {
+  expect(slots).not.toEqual([])
+  for (const { site, identity, id, username } of slots) {
+    const path = `${credentialsIn('db')}/${site.name}.analysts?id=${id}`
+    const { spec } = JSON.parse(await site.cluster.run(`kubectl get --raw '${path}' ${flagsFor(identity)}`))
+    expect(spec.user, id).toBe(username)
+  }
 }
 
 async function expectAccess(slots: readonly Slot[], hasAccess: boolean): Promise<void> {

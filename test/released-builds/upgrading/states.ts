@@ -11,10 +11,8 @@ import {
   expectRotated,
   loginPathOf,
   mint,
-  query,
   readLoginReady,
   readLoginSecret,
-  readStatus,
   requestRotation,
   type Site,
 } from './site.ts'
@@ -25,7 +23,7 @@ const CLAIM = 'delivery.credentials.cozystack.io/claim'
 const revoked = new Map<Application, Login>()
 export const revokedOf = (application: Application) => revoked.get(application) as Login
 
-export const readLoginStatus = async (application: Application) =>
+const readLoginStatus = async (application: Application) =>
   (await application.cluster.admin.get(loginPathOf(application))).status
 
 export const untilReason = (application: Application, type: string, reason: string | undefined) =>
@@ -58,7 +56,7 @@ export async function expectNewRequestRestores(application: Application): Promis
 }
 
 /** The command gives up before the end of the rotation, which goes on without it. */
-export async function reportLeak(application: Application): Promise<void> {
+async function reportLeak(application: Application): Promise<void> {
   revoked.set(application, await delivered(application))
   const line = `mintonce rotate -n shop ${application.name} --leaked --timeout=1s || true`
   expect(await application.cluster.run(line)).toContain('for a rotation')
@@ -134,21 +132,6 @@ export async function interruptDeliveries({
 
   await requestRotation(reverted, 'from-git')
   await expect.poll(() => readLoginReady(reverted), SOON).toMatchObject({ reason: 'WaitingForEngine' })
-  await cluster.run(`kubectl revoke -n db ${minted}`)
+  await cluster.run(`kubectl revoke -n db ${minted} --wait=0`)
   await untilReason(overruled, 'Ready', 'Revoked')
-}
-
-/** On MariaDB, this procedure could set the password of its definer. */
-export async function createBlockingCode(application: Application): Promise<void> {
-  const sql = 'CREATE PROCEDURE nightly() CALL clean_up()'
-  await query(application, await delivered(application), 'my_app', sql)
-}
-
-export async function expectBlockingCodeReported(site: Site, application: Application): Promise<void> {
-  await reconcile(application)
-  await untilReason(application, 'Rotatable', 'BlockingCode')
-  const { users } = await readStatus(site)
-  expect(users.flatMap(({ blockingCode }: Anything) => blockingCode ?? [])).toEqual([
-    'the procedure `my_app`.`nightly`',
-  ])
 }

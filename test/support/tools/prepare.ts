@@ -15,7 +15,7 @@ import { goTools } from './go.ts'
 import { installKafka, installOpenSearch } from './java.ts'
 import { installGolangMigrate, installNodePgMigrate } from './migration-tools.ts'
 import { controlPlanePrograms, program } from './programs.ts'
-import { buildRelease, LAST_RELEASE, RELEASES } from './releases.ts'
+import { buildRelease, LAST_RELEASE } from './releases.ts'
 
 type Step = () => Promise<unknown>
 
@@ -23,12 +23,10 @@ const onlyInFullRun = (...steps: readonly Step[]): readonly Step[] => (IS_USUAL_
 const compile = (module: string) => () => goTools(module)
 const newest = (name: 'kube-apiserver' | 'kubectl') => () => program(name, 'newest')
 const node = (images?: string) => () => prepareNode(images)
+const lastRelease = () => buildRelease(LAST_RELEASE)
 
 const CONTROL_PLANE = [controlPlanePrograms, platformCrds]
 const DATABASES = [installEngines, installFieldServers, installMysql]
-const RELEASED_BUILDS = (IS_USUAL_RUN ? ([LAST_RELEASE] as const) : RELEASES).map(
-  (release) => () => buildRelease(release),
-)
 
 /** By the name of a job, without the number of its shard. */
 function stepsOf(job: string): readonly Step[] {
@@ -36,16 +34,17 @@ function stepsOf(job: string): readonly Step[] {
     case 'readme':
       return []
     case 'processes':
-      return onlyInFullRun(...CONTROL_PLANE, ...DATABASES, () => buildRelease(LAST_RELEASE))
+      return onlyInFullRun(...CONTROL_PLANE, ...DATABASES, lastRelease)
     case 'released-builds':
-      return [...CONTROL_PLANE, ...DATABASES, ...RELEASED_BUILDS]
+      return [...CONTROL_PLANE, ...DATABASES, lastRelease]
     case 'control-plane':
       return [
         ...CONTROL_PLANE,
         ...DATABASES,
-        ...RELEASED_BUILDS,
+        lastRelease,
         ...onlyInFullRun(
           ...['argo-rollouts', 'external-secrets', 'flux-values', 'terraform-provider-caller'].map(compile),
+          compile('kubelogin'),
           fluxNotificationCrds,
           installGolangMigrate,
           installNodePgMigrate,
@@ -63,9 +62,9 @@ function stepsOf(job: string): readonly Step[] {
     case 'node':
       return [node()]
     case 'node-install':
-      return [installEngines, ...RELEASED_BUILDS, node(job)]
+      return [installEngines, lastRelease, node(job)]
     case 'bench':
-      return [installEngines, () => buildRelease(LAST_RELEASE), node('platform')]
+      return [installEngines, lastRelease, node('platform')]
     default:
       return [installEngines, node(job)]
   }

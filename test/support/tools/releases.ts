@@ -1,4 +1,4 @@
-/** The released commits, and the global setup of test/released-builds, which builds the working tree. */
+/** The last release, and the global setup of test/released-builds, which builds the working tree. */
 import { cp, mkdtempDisposable, rm, symlink } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -8,42 +8,12 @@ import { ROOT } from '../root.ts'
 import { cachedFolder, report } from './cache.ts'
 import { program } from './programs.ts'
 
-export const EARLIER_RELEASES = [
-  '0fe9416',
-  'd68a1e7',
-  'bccfe7f',
-  'd0388ec',
-  'e474de5e',
-  '4e1a3021',
-  'c45c12a7',
-  '9a559da7',
-  '0e549bdc',
-  '23262934',
-  '2c7f5ceb',
-] as const
+/** The commit from which every upgrade is tested, and with which the benchmark compares. */
 export const LAST_RELEASE = '2c442ef4'
-/** Oldest first. */
-export const RELEASES = [...EARLIER_RELEASES, LAST_RELEASE] as const
-/** The test node upgrades from this release's image and manifests. */
-export const UPGRADED_RELEASE: Release = LAST_RELEASE
+/** Names its folder in test/released-builds/programs. */
+export const LAST_RELEASE_NUMBER = '0.11.0'
 
-export type Release = (typeof RELEASES)[number]
-/** Each names a folder in test/released-builds/programs. */
-export const VERSION_NUMBERS: Readonly<Record<Release, string>> = {
-  '0fe9416': '0.1.0',
-  d68a1e7: '0.2.0-snapshot',
-  bccfe7f: '0.2.0',
-  d0388ec: '0.3.0',
-  e474de5e: '0.4.0',
-  '4e1a3021': '0.5.0',
-  c45c12a7: '0.6.0',
-  '9a559da7': '0.7.0',
-  '0e549bdc': '0.8.0',
-  '23262934': '0.9.0',
-  '2c7f5ceb': '0.10.0',
-  '2c442ef4': '0.11.0',
-}
-
+export type Release = typeof LAST_RELEASE
 export type Version = Release | 'today'
 
 declare module 'vitest' {

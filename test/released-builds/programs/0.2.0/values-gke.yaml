@@ -1,2 +1,0 @@
-port: 10250
-rbac: { kubeSystem: false }

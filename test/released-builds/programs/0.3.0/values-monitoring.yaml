@@ -1,2 +1,0 @@
-operator: { enabled: true }
-monitoring: { serviceMonitor: true, alerts: true, namespaces: [observability] }

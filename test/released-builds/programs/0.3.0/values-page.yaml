@@ -1,2 +1,0 @@
-ui: { enabled: true }
-env: { MINTONCE_LOG_LEVEL: debug }

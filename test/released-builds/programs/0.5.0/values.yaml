@@ -1,2 +1,0 @@
-# This release added no value. The operator has the CRD that changed.
-operator: { enabled: true }

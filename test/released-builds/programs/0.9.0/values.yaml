@@ -1,3 +1,0 @@
-# This release added no value.
-logins: { enabled: true }
-operator: { enabled: true }
