@@ -13,9 +13,3 @@ export function revokeCommand(args: readonly string[], { namespace, group, targe
   const words = ['kubectl', 'revoke', ...args, '-n', namespace, ...target.flags, ...groupFlag].map(shellWord)
   return [...words, ...(server ? toServerFlags(server) : [])].join(' ')
 }
-
-/**
- * Returns `--wait` only for an account that an AccountSet manages. Many other engines do not report when they apply a
- * change, and the flag would result in an error.
- */
-export const waitFlag = (accountSet: string | undefined): readonly string[] => (accountSet ? ['--wait'] : [])

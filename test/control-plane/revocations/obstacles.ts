@@ -1,15 +1,13 @@
 /** What can keep a revocation from taking effect. */
-import { UNKNOWN_SESSIONS } from '../../../src/core/recognized-phrases.ts'
 import { eventually } from '../../support/eventually.ts'
 import type { Holder, Site, SiteOptions } from './site.ts'
 
 /**
- * What mintonce knows when a revocation is stored. The first four are the rows of "What a revocation reports" in
- * docs/reference/revocation.md.
+ * What mintonce knows when a revocation is stored. See "What a revocation reports" in docs/reference/revocation.md.
  */
-export type Knowledge = 'applied' | 'missing' | 'delayed' | 'nothing' | 'keepsSessions'
+export type Knowledge = 'applied' | 'missing' | 'delayed' | 'nothing' | 'keepsSessions' | 'unlisted'
 
-export interface Obstacle extends Pick<SiteOptions, 'hasReplica' | 'server'> {
+export interface Obstacle extends Pick<SiteOptions, 'replica' | 'server'> {
   readonly name: string
   readonly knows: Knowledge
   /** What a report must name, if mintonce knows the cause. */
@@ -25,7 +23,7 @@ const BOTH = { password: true, session: true }
 const ONLY_SESSION = { password: false, session: true }
 export const NEITHER = { password: false, session: false }
 
-const statusShows = ({ readStatus }: Site, text: string) =>
+export const statusShows = ({ readStatus }: Site, text: string) =>
   eventually(`the status shows ${text}`, async () => JSON.stringify(await readStatus()).includes(text))
 
 const END_ADMIN_SESSIONS = "SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE usename = 'mintonce'"
@@ -105,16 +103,26 @@ export const OBSTACLES: readonly Obstacle[] = [
     name: 'an unreachable replica',
     knows: 'delayed',
     cause: /replica/,
-    hasReplica: true,
+    replica: 'listed',
     survivors: BOTH,
     async arrange(site) {
       await site.replica?.pause()
       site.toReplica?.set('resets')
-      await statusShows(site, UNKNOWN_SESSIONS)
+      await statusShows(site, '"unreachable"')
       return async () => {
         await site.replica?.resume()
         site.toReplica?.set('forwards')
       }
+    },
+  },
+  {
+    name: 'an unlisted standby',
+    knows: 'unlisted',
+    replica: 'unlisted',
+    survivors: ONLY_SESSION,
+    async arrange(site) {
+      await statusShows(site, '"unlisted"')
+      return () => site.setReplicas([`${site.toReplica?.host}:${site.toReplica?.port}`])
     },
   },
   {

@@ -2,18 +2,20 @@
  * Crosses every way to revoke with every obstacle, and compares each report with a real login and an open session. The
  * API server, PostgreSQL, the controllers and the commands are real.
  */
-import { afterAll, beforeAll, test } from 'vitest'
+import { afterAll, beforeAll, describe, test } from 'vitest'
 import { IS_USUAL_RUN } from '../../sizes.ts'
 import type { Anything } from '../../support/kube.ts'
 import { type AtEnd, type Cluster, startCluster } from './cluster.ts'
+import { testDefaults } from './defaults.ts'
 import { NEITHER, OBSTACLES, type Obstacle } from './obstacles.ts'
 import { startSite } from './site.ts'
 import { entriesFor, WAYS, type Way } from './ways.ts'
 
-/** A wait that has to fail is short. One that has to succeed must do so on a busy machine too. */
+/** For the ways that are told how long to wait. A wait that has to fail is short. One that has to succeed must do so on a busy machine too. */
 const WAIT_SECONDS = { failing: 5, succeeding: 120 }
 const PASSWORD_WARNING = /still work|may work|not known to be applied/
 const SESSION_WARNING = /open sessions stay/
+const REPLICAS_REMEDY = /spec\.server\.replicas.*\[\]/
 
 let cluster: Cluster
 const stops: (() => unknown)[] = []
@@ -64,12 +66,14 @@ test.concurrent.for(OBSTACLES.filter(({ isSample }) => isSample || !IS_USUAL_RUN
     const { site, cells, remove } = await inTurn(() =>
       prepare(obstacle, (stop) => onTestFinished(async () => void (await stop()))),
     )
-    const completes = knows === 'applied' || knows === 'keepsSessions'
+    const completes = knows === 'applied' || knows === 'keepsSessions' || knows === 'unlisted'
     const readCredential = async (name: string): Promise<Anything> =>
       Object(await cluster.mintonce.get({ namespace: site.namespace, name })).value
 
-    async function checkCell({ way, revoke, holder }: (typeof cells)[number]): Promise<void> {
+    async function checkCell({ way, revoke, holder, credential }: (typeof cells)[number]): Promise<void> {
       const { result, messages } = await revoke(completes ? WAIT_SECONDS.succeeding : WAIT_SECONDS.failing)
+      // The operator does not wait for a standby that it does not know.
+      if (knows === 'unlisted') await site.awaitReplay()
       const atItsEnd = await holder.findSurvivors()
       const about = `${way.name}:\n${messages}`
       const reported = {
@@ -79,7 +83,12 @@ test.concurrent.for(OBSTACLES.filter(({ isSample }) => isSample || !IS_USUAL_RUN
       expect
         .soft({ result, ...reported }, about)
         .toEqual({ result: way.results[knows], ...warningsOf(way, obstacle) })
-      if (cause) expect.soft(messages, about).toMatch(cause)
+      // Only a Credential names the cause.
+      if (cause && credential) expect.soft(messages, about).toMatch(cause)
+      if (knows === 'unlisted' && typeof result === 'number' && result !== 0)
+        expect.soft(messages, about).toMatch(REPLICAS_REMEDY)
+      const tolerated = way.toleratesSessions && completes ? survivors : NEITHER
+      if (result === 0) expect.soft(atItsEnd, about).toEqual(tolerated)
       if (way.waits && completes) expect.soft(atItsEnd, about).toEqual(survivors)
       expect.soft(messages).not.toContain(holder.login.password)
     }
@@ -88,8 +97,9 @@ test.concurrent.for(OBSTACLES.filter(({ isSample }) => isSample || !IS_USUAL_RUN
       await Promise.all(cells.map(checkCell))
       for (const { way, holder, credential } of cells) {
         await expect.poll(holder.findSurvivors, { message: way.name }).toEqual(survivors)
+        if (!credential) continue
         const { conditions, keepsSessions, uncheckedReplicas } = (await readCredential(credential)).status
-        const isQuietlyApplied = conditions[0].status === 'True' && !keepsSessions && !uncheckedReplicas
+        const isQuietlyApplied = conditions[0].reason === 'Applied' && !keepsSessions && !uncheckedReplicas
         if (survivors !== NEITHER)
           expect.soft(isQuietlyApplied, `${way.name}: ${conditions[0].message}`).toBe(false)
       }
@@ -102,9 +112,12 @@ test.concurrent.for(OBSTACLES.filter(({ isSample }) => isSample || !IS_USUAL_RUN
       await expect.poll(holder.findSurvivors, about).toEqual(NEITHER)
       await expect(holder.session.query('SELECT 1'), way.name).rejects.toThrow()
       await expectRecovery?.()
+      if (!credential) continue
       await expect
         .poll(async () => (await readCredential(credential)).status.conditions[0], about)
         .toMatchObject({ status: 'True' })
     }
   },
 )
+
+describe('the defaults of the commands', () => testDefaults(() => cluster))

@@ -13,8 +13,8 @@ export type Holder = Awaited<ReturnType<Site['hold']>>
 export interface SiteOptions {
   readonly namespace: string
   readonly entries: { readonly accounts: readonly object[]; readonly teams: readonly object[] }
-  /** The holders of the passwords then use the replica. */
-  readonly hasReplica?: boolean | undefined
+  /** Adds a standby, which the AccountSet may list. The holders of the passwords then use it. */
+  readonly replica?: 'listed' | 'unlisted' | undefined
   /** More fields of `spec.server`. */
   readonly server?: object | undefined
 }
@@ -31,7 +31,7 @@ export async function startSite(cluster: Cluster, options: SiteOptions, atEnd: A
     return started
   }
   const primary = stopping(await startPostgresql('debian', { settings: SETTINGS }))
-  const replica = options.hasReplica ? stopping(await primary.startReplica()) : undefined
+  const replica = options.replica ? stopping(await primary.startReplica()) : undefined
   // Only the operator connects through these.
   const toPrimary = stopping(await openPartition(primary.endpoint.port))
   const toReplica = replica && stopping(await openPartition(replica.port))
@@ -41,7 +41,7 @@ export async function startSite(cluster: Cluster, options: SiteOptions, atEnd: A
     engine: 'postgresql',
     adminSecret: 'admin',
     tls: { caSecret: 'ca' },
-    ...(toReplica && { replicas: [`${toReplica.host}:${toReplica.port}`] }),
+    ...(toReplica && options.replica === 'listed' && { replicas: [`${toReplica.host}:${toReplica.port}`] }),
     ...options.server,
   }
   const set = {
@@ -71,6 +71,13 @@ export async function startSite(cluster: Cluster, options: SiteOptions, atEnd: A
         (error) => (REJECTED.test(String(error)) ? false : Promise.reject(error)),
       )
 
+  /** Waits until the standby has every change that the primary has now. */
+  async function awaitReplay(): Promise<void> {
+    const [{ lsn } = {}] = await primary.asAdmin('SELECT pg_current_wal_lsn() AS lsn')
+    const sql = `SELECT WHERE pg_last_wal_replay_lsn() >= '${lsn}'`
+    await eventually('the standby has caught up', async () => (await host.asAdmin(sql)).length > 0)
+  }
+
   /** Opens a session with a password, and keeps it. */
   async function hold(login: Login) {
     await eventually('the password works', () => logsIn(login))
@@ -99,9 +106,12 @@ export async function startSite(cluster: Cluster, options: SiteOptions, atEnd: A
     setPath,
     createSet,
     readStatus,
+    setReplicas: (replicas: readonly string[]) =>
+      admin.change(setPath, ({ spec }) => Object.assign(spec.server, { replicas })),
     becomesReady,
     startOperator,
     logsIn,
     hold,
+    awaitReplay,
   }
 }

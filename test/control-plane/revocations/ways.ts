@@ -25,8 +25,9 @@ interface Report {
 
 interface Prepared {
   readonly login: Login
-  /** The Credential whose condition Applied reports on the revocation. */
-  readonly credential: string
+  /** The Credential whose condition Applied reports on the revocation. Undefined if its Secret is deleted. */
+  readonly credential: string | undefined
+  /** `waitSeconds` is only for the ways that are not run with their defaults. */
   readonly revoke: (waitSeconds: number) => Promise<Report>
   /** Checks what else must happen once the obstacle is gone. */
   readonly expectRecovery?: () => Promise<void>
@@ -36,6 +37,11 @@ export interface Way {
   readonly name: string
   /** Whether it confirms the revocation before it ends. */
   readonly waits: boolean
+  /**
+   * Whether it may exit with 0 although the AccountSet leaves sessions open. A job closes its own sessions, and
+   * `rotate --leaked` reports them.
+   */
+  readonly toleratesSessions?: true
   readonly results: Readonly<Record<Knowledge, Report['result']>>
   /** Its entry in the AccountSet. */
   readonly entry: { readonly list: 'accounts' | 'teams'; readonly name: string; readonly hasLogin?: boolean }
@@ -44,28 +50,32 @@ export interface Way {
 }
 
 const results = (done: Report['result'], others: Partial<Way['results']>): Way['results'] => ({
-  ...{ applied: done, missing: done, delayed: done, nothing: done, keepsSessions: done },
+  ...{ applied: done, missing: done, delayed: done, nothing: done, keepsSessions: done, unlisted: done },
   ...others,
 })
-const failing = (code: number) => results(0, { missing: code, delayed: code, nothing: code })
+const failing = (code: number, others: Partial<Way['results']> = {}) =>
+  results(0, { missing: code, delayed: code, nothing: code, ...others })
+const SURVIVING_SESSIONS = { keepsSessions: 9, unlisted: 9 }
+
+export const HELPER = '. examples/curl/mintonce.sh'
 
 const envOf = ({ cluster, namespace }: Site) => ({
   ...cluster.env,
   API: `${cluster.plane.url}/apis/${GROUP}/v1alpha1/namespaces/${namespace}/credentials`,
 })
 
-async function run(site: Site, line: string): Promise<Report> {
-  const { code, stdout, stderr } = await command('sh', ['-c', line], { env: envOf(site) })
+export async function run(site: Site, line: string): Promise<Report> {
+  const { code, stdout, stderr } = await command('sh', ['-c', line], { env: envOf(site), cwd: ROOT })
   return { result: code, messages: stdout + stderr }
 }
 
 /** The name of the Credential that holds the password of this database user. */
-async function findCredential({ cluster, namespace }: Site, { username }: Login): Promise<string> {
+export async function findCredential({ cluster, namespace }: Site, { username }: Login): Promise<string> {
   const listed: Anything = await cluster.mintonce.list(namespace)
   return listed.value.items.find(({ spec }: Anything) => spec.user === username).metadata.name
 }
 
-async function mint(site: Site, entry: string) {
+export async function mint(site: Site, entry: string) {
   // Each entry has its own caller, so that --person finds only one password.
   const fetch = (request: Request) => {
     request.headers.set('Impersonate-User', `${entry}@example.org`)
@@ -76,32 +86,62 @@ async function mint(site: Site, entry: string) {
   const minted: Anything = await client.mint({ namespace: site.namespace, name: `orders.${entry}` })
   expect(minted).toMatchObject({ ok: true })
   const login: Login = minted.value.status
-  return { login, credential: await findCredential(site, login) }
+  return { login, id: minted.value.status.id as string, credential: await findCredential(site, login) }
 }
 
-/** `kubectl revoke`, without and with `--wait`. */
+/** `kubectl revoke` with its defaults: once, and after the same command has stored the revocation. */
 function withPlugin(
   name: string,
   list: Way['entry']['list'],
-  argsFor: (entry: string, site: Site) => string,
+  argsFor: (entry: string, site: Site, id: string) => string,
 ) {
-  return [false, true].map((waits): Way => {
-    const entry = `${name.replace(/\W+/g, '')}${waits ? '-wait' : ''}`.toLowerCase()
+  return [false, true].map((isRepeated): Way => {
+    const entry = `${name.replace(/\W+/g, '')}${isRepeated ? '-again' : ''}`.toLowerCase()
     return {
-      name: `kubectl revoke ${name}${waits ? ' --wait' : ''}`,
-      waits,
-      results: waits ? failing(8) : results(0, { missing: 8 }),
+      name: `kubectl revoke ${name}${isRepeated ? ', repeated' : ''}`,
+      waits: true,
+      results: failing(8, SURVIVING_SESSIONS),
       entry: { list, name: entry },
-      prepare: async (site) => ({
-        ...(await mint(site, entry)),
-        revoke: (seconds) =>
-          run(
-            site,
-            `kubectl revoke -n ${site.namespace} ${argsFor(entry, site)} ${waits ? `--wait=${seconds}s` : ''}`,
-          ),
-      }),
+      async prepare(site) {
+        const minted = await mint(site, entry)
+        const line = `kubectl revoke -n ${site.namespace} ${argsFor(entry, site, minted.id)}`
+        async function revoke(): Promise<Report> {
+          if (isRepeated) expect((await run(site, `${line} --wait=0`)).messages).toContain(' revoked ')
+          return run(site, line)
+        }
+        return { ...minted, revoke }
+      },
     }
   })
+}
+
+export const deleteSecret = ({ cluster, namespace }: Site, credential: string) =>
+  cluster.admin.remove(`/api/v1/namespaces/${namespace}/secrets/${credential}.account`)
+
+const afterDeletedSecret: Way = {
+  name: "kubectl revoke --everyone after a member's Secret is deleted",
+  waits: true,
+  results: failing(8, SURVIVING_SESSIONS),
+  entry: { list: 'teams', name: 'deleted' },
+  async prepare(site) {
+    const { login, credential } = await mint(site, 'deleted')
+    async function revoke(): Promise<Report> {
+      await deleteSecret(site, credential)
+      return run(site, `kubectl revoke -n ${site.namespace} --everyone orders.deleted`)
+    }
+    return { login, credential: undefined, revoke }
+  },
+}
+
+const withShellHelper: Way = {
+  name: 'mintonce_revoke',
+  waits: true,
+  results: failing(1, SURVIVING_SESSIONS),
+  entry: { list: 'accounts', name: 'helper' },
+  async prepare(site) {
+    const minted = await mint(site, 'helper')
+    return { ...minted, revoke: () => run(site, `${HELPER}; mintonce_revoke orders.helper ${minted.id}`) }
+  },
 }
 
 /** A job that prints its credentials, and ends when its standard input is closed. */
@@ -116,6 +156,7 @@ const afterCommand = (
 ): Way => ({
   name,
   waits: true,
+  toleratesSessions: true,
   results: exits,
   entry: { list: 'teams', name: team },
   async prepare(site) {
@@ -136,32 +177,44 @@ const afterCommand = (
   },
 })
 
-const afterLeak = (name: string, entry: string, cliOf: (site: Site) => string): Way => ({
+/** Creates a Login for an entry, and waits until it has a password. */
+export async function deliver({ namespace, cluster }: Site, entry: string) {
+  const logins = `/apis/${API_VERSION}/namespaces/${namespace}/logins`
+  const spec = { credentials: { names: [`orders.${entry}-a`, `orders.${entry}-b`] } }
+  await cluster.admin.create(logins, {
+    apiVersion: API_VERSION,
+    kind: 'Login',
+    metadata: { name: entry },
+    spec,
+  })
+  const readLogin = () => cluster.admin.get(`${logins}/${entry}`)
+  const isDelivered = () =>
+    eventually(
+      `Login ${entry} is delivered`,
+      async () => (await readLogin()).status?.conditions?.[0]?.reason === 'Delivered',
+    )
+  async function readSecret(): Promise<Login> {
+    const { data } = await cluster.admin.get(`/api/v1/namespaces/${namespace}/secrets/${entry}`)
+    return { username: decode(data.username), password: decode(data.password) }
+  }
+  await isDelivered()
+  return { readLogin, isDelivered, readSecret }
+}
+
+const afterLeak = (
+  name: string,
+  entry: string,
+  exits: Way['results'],
+  cliOf: (site: Site) => string,
+): Way => ({
   name,
   waits: true,
-  results: failing(1),
+  toleratesSessions: true,
+  results: exits,
   entry: { list: 'accounts', name: entry, hasLogin: true },
   async prepare(site) {
-    const { namespace, cluster } = site
-    const logins = `/apis/${API_VERSION}/namespaces/${namespace}/logins`
-    const spec = { credentials: { names: [`orders.${entry}-a`, `orders.${entry}-b`] } }
-    await cluster.admin.create(logins, {
-      apiVersion: API_VERSION,
-      kind: 'Login',
-      metadata: { name: entry },
-      spec,
-    })
-    const readLogin = () => cluster.admin.get(`${logins}/${entry}`)
-    const isDelivered = () =>
-      eventually(
-        `Login ${entry} is delivered`,
-        async () => (await readLogin()).status?.conditions?.[0]?.reason === 'Delivered',
-      )
-    async function readSecret(): Promise<Login> {
-      const { data } = await cluster.admin.get(`/api/v1/namespaces/${namespace}/secrets/${entry}`)
-      return { username: decode(data.username), password: decode(data.password) }
-    }
-    await isDelivered()
+    const { namespace } = site
+    const { readLogin, isDelivered, readSecret } = await deliver(site, entry)
     const login = await readSecret()
     return {
       login,
@@ -201,6 +254,7 @@ const withClient = (name: string, entry: string, waits: boolean, outcomes: Way['
 
 export const WAYS: readonly Way[] = [
   ...withPlugin('NAME', 'accounts', (entry) => `orders.${entry}`),
+  ...withPlugin('--id', 'accounts', (entry, _site, id) => `orders.${entry} --id ${id}`),
   ...withPlugin('--person', 'teams', (entry) => `--person ${entry}@example.org`),
   ...withPlugin('--everyone', 'teams', (entry) => `--everyone orders.${entry}`),
   ...withPlugin(
@@ -213,21 +267,22 @@ export const WAYS: readonly Way[] = [
     'accounts',
     (entry, { cluster }) => `orders.${entry} ${cluster.serverFlags.worker}`,
   ),
-  // It keeps the exit code of its command.
+  afterDeletedSecret,
+  withShellHelper,
   afterCommand(
     'the cleanup of kubectl mint',
     'terminals',
-    results(0, {}),
+    failing(8),
     ({ namespace }) => `kubectl mint -n ${namespace} orders.terminals --`,
   ),
-  afterCommand(
-    'with_password',
-    'jobs',
-    failing(4),
-    () => '. examples/curl/mintonce.sh; with_password orders.jobs 3600',
+  afterCommand('with_password', 'jobs', failing(4), () => `${HELPER}; with_password orders.jobs 3600`),
+  afterLeak('mintonce rotate --leaked', 'web', failing(1, { unlisted: 3 }), () => 'mintonce'),
+  afterLeak(
+    'mintonce rotate --leaked of the last release',
+    'old',
+    failing(1),
+    ({ cluster }) => cluster.releasedCli,
   ),
-  afterLeak('mintonce rotate --leaked', 'web', () => 'mintonce'),
-  afterLeak('mintonce rotate --leaked of the last release', 'old', ({ cluster }) => cluster.releasedCli),
   withClient(
     'the client',
     'client',
@@ -242,6 +297,7 @@ export const WAYS: readonly Way[] = [
       missing: 'false AccountSetMissing',
       delayed: 'false Pending',
       nothing: 'false Pending',
+      unlisted: 'true UnlistedReplicas',
     }),
   ),
 ]
