@@ -57,6 +57,20 @@ test.each(['knative/standalone', 'knative'])(
   },
 )
 
+test('--production fails for a user without permissions, and reports none missing for an administrator', async () => {
+  async function listDenials(user: string | undefined, isProduction: boolean) {
+    function fetch(request: Request) {
+      if (user) request.headers.set('Impersonate-User', user)
+      return plane.adminFetch(request)
+    }
+    const findings = await examine(fetch, undefined, { isProduction })
+    return [...new Set(findings.filter(({ reason }) => reason === 'Forbidden').map(({ level }) => level))]
+  }
+  expect(await listDenials('nobody', true)).toEqual(['error'])
+  expect(await listDenials('nobody', false)).toEqual(['skipped'])
+  expect(await listDenials(undefined, true)).toEqual([])
+})
+
 test('with cert-manager, it names the missing certificate, and then only the missing pods', async () => {
   await succeed(plane, ['apply', '-k', 'deploy/apiserver'])
   await setStatus('cronjob/mintonce-sweep', { lastSuccessfulTime: '2100-01-01T00:00:00Z' })

@@ -1,13 +1,5 @@
 /** Self-declared accounts, which work on any cluster: a Secret with the account label, a format and a username. */
-import {
-  collect,
-  type Finding,
-  finding,
-  type Maybe,
-  type Remark,
-  remark,
-  toSentence,
-} from '../../core/finding.ts'
+import { collect, type Finding, type Maybe, type Remark, remark, toSentence } from '../../core/finding.ts'
 import { textAt } from '../../core/json.ts'
 import { ACCOUNT_LABEL } from '../../core/labels.ts'
 import { fail, ok, type Result } from '../../core/result.ts'
@@ -189,7 +181,7 @@ const htpasswdProblems = (
 
 export const warningsAbout = (secret: Secret, declared: Declaration): readonly Finding[] => [
   ...engineWarnings(secret, declared),
-  ...overwriteWarnings(secret, declared.key).map((warning) => finding('OtherWriter', warning)),
+  ...overwriteWarnings(secret, declared.key).map((warning) => ({ ...warning, reason: 'OtherWriter' })),
 ]
 
 const toRemarks = (found: readonly Maybe<Remark | string>[]): readonly Remark[] =>

@@ -24,6 +24,14 @@ check('apiserver', [
     /sessions on spec.server.replicas => on RDS, use an admin password/,
   ],
   [
+    'a warning of the mint service keeps its remedy',
+    (c) =>
+      set(account(c).metadata.annotations, {
+        'kubectl.kubernetes.io/last-applied-configuration': '{"stringData":{"password":"hunter2"}}',
+      }),
+    /the next kubectl apply undoes this => remove the key from the manifest/,
+  ],
+  [
     'a finding without a remedy gets no advice about another kind',
     (c) => addServer(c, { database: 'shop_*' }),
     /takes "shop_\*" for the name of one database.* => correct the manifest, and apply it again$/,

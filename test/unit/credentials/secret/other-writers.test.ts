@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest'
+import { toSentence } from '../../../../src/core/finding.ts'
 import { examineSecret } from '../../../../src/credentials/secret/origin.ts'
 import { overwriteWarnings } from '../../../../src/credentials/secret/other-writers.ts'
 import type { Anything } from '../../../support/kube.ts'
@@ -37,7 +38,7 @@ test.each<[object, string?]>([
   [{ ...ownedBy('SealedSecret'), annotations: { 'sealedsecrets.bitnami.com/patch': 'true' } }],
   [{ managedFields: [by('helm'), by('Terraform', {}, 'Apply'), by('kubectl-edit', VALUE), null] }],
 ])('the metadata %j warns: %s', (metadata, words) => {
-  expect(overwriteWarnings({ metadata } as Anything, 'users')).toEqual(
+  expect(overwriteWarnings({ metadata } as Anything, 'users').map(toSentence)).toEqual(
     words ? [expect.stringContaining(words)] : [],
   )
 })
