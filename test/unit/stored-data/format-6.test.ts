@@ -3,7 +3,7 @@
 import { cp, mkdtempDisposable, readFile, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { describe, expect, onTestFinished, test } from 'vitest'
+import { describe, expect, test } from 'vitest'
 import { editLoginsFile } from '../../../src/cli/import/finish/logins-file.ts'
 import { readRecord } from '../../../src/cli/import/verify/folder.ts'
 import { findRejections } from '../../../src/cli/shared/manifests/crd/validate.ts'
@@ -13,6 +13,7 @@ import { isSettled } from '../../../src/databases/postgresql/source-progress.ts'
 import { callOver } from '../../support/in-memory/app-over.ts'
 import { syncPlace } from '../../support/in-memory/sync-place.ts'
 import type { Anything } from '../../support/kube.ts'
+import { ROOT } from '../../support/root.ts'
 import { loadSets, withoutMessages } from '../../support/samples/stored-account-sets.ts'
 import { madeAt, pathOf, storedGrants } from '../../support/samples/stored-grants.ts'
 
@@ -71,15 +72,6 @@ describe('a database whose marker lacks sources', () => {
 })
 
 describe('an import folder without import.json', () => {
-  async function copyWith(file: string, edit: (text: string) => string) {
-    const folder = await mkdtempDisposable(join(tmpdir(), 'mintonce-import.'))
-    onTestFinished(folder.remove)
-    await cp(pathOf('blog'), folder.path, { recursive: true })
-    const path = join(folder.path, file)
-    await writeFile(path, edit(await readFile(path, 'utf8')))
-    return folder.path
-  }
-
   const APPLICATIONS = [
     { login: 'editor-login', oldUsername: 'dba', workloads: ['deployment/editor'] },
     { login: 'feed-login', oldUsername: 'blog_feed', workloads: ['deployment/feed'] },
@@ -96,22 +88,22 @@ describe('an import folder without import.json', () => {
   })
 
   test('has its workloads in patches/ if the comments of the AccountSet are gone', async () => {
-    const folder = await copyWith('accountset.yaml', (text) => text.replace(/^ +#.*\n/gm, ''))
-    expect((await readRecord(folder)).applications).toMatchObject(APPLICATIONS)
+    await using folder = await mkdtempDisposable(join(tmpdir(), 'mintonce-import.'))
+    await cp(pathOf('blog'), folder.path, { recursive: true })
+    const text = await readFile(pathOf('blog/accountset.yaml'), 'utf8')
+    await writeFile(join(folder.path, 'accountset.yaml'), text.replace(/^ +#.*\n/gm, ''))
+    expect((await readRecord(folder.path)).applications).toMatchObject(APPLICATIONS)
   })
 
   test('loses its warning against the first Credential when finish lists that', async () => {
-    // 0.5.0 wrote these two lines for a user that keeps its name.
-    const waiting = `  # blog.feed-a holds the present password, which would end if it were listed. The last step adds it.
-  credentials: { namespace: blog, names: [blog.feed-b] }`
-    const folder = await copyWith('logins.yaml', (text) => text.replace(/^.*blog\.feed-a.*$/m, waiting))
-    const accounts = [{ credential: 'blog.feed-a' }, { credential: 'blog.feed-b' }]
+    const folder = join(ROOT, 'test/fixtures/import-0.5.0/shop2x')
     const application: Anything = {
-      namespace: 'blog',
-      login: 'feed-login',
+      namespace: 'shop2x',
+      login: 'shop2x-web-login',
       strategy: 'dual-password',
-      accounts,
+      accounts: [{ credential: 'shop2x.shop2x-web-a' }, { credential: 'shop2x.shop2x-web-b' }],
     }
-    expect(await editLoginsFile(folder, application)).toBe(await readFile(pathOf('blog/logins.yaml'), 'utf8'))
+    const final = await readFile(join(folder, 'last-step/logins.yaml'), 'utf8')
+    expect(await editLoginsFile(folder, application)).toBe(final.replace(/^ {2}rotation:.*\n/m, ''))
   })
 })
