@@ -399,7 +399,7 @@ describe.each(SERVERS)('on $engine', (kind) => {
 
     // No recipe has gone on to request a new password.
     await loginReaches('Revoked')
-    await page.run(...recipes, '#leak-everything-rotate')
+    await page.run(...recipes, '#leak-login')
     await expectApplicationWorks()
   }
 

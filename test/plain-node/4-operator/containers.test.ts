@@ -40,7 +40,7 @@ test.concurrent('a worker without probes that retries for 45 s and exits stays d
   const fixedUser = container('app', `URL="postgresql://retrying-a:\${URL#*//*:}"; ${script}`)
   const app = await deploy('retrying', deployment({ containers: [fixedUser] }))
   await app.awaitLog('retrying-a')
-  await app.rotate('--wait')
+  await app.rotate()
   await awaitRestarts('retrying', 1)
   expect(await app.awaitDegraded('WorkloadDown')).toMatch(
     /^deployment\/web has no ready pod.*CrashLoopBackOff/,
@@ -65,7 +65,7 @@ test.concurrent('a variable locks its container out, although the Secret is also
     volumes: [{ name: 'login', secret: { secretName: 'orders' } }],
   }
   const app = await deploy('mounted', deployment(pod), NO_RESTART)
-  await app.rotate('--wait')
+  await app.rotate()
   await app.awaitLog('FATAL')
   const message = await app.awaitDegraded('PodsLockedOut')
   expect(message).toMatch(/^deployment\/web has a pod whose password no longer works, in container app\./)
