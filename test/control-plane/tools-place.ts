@@ -45,8 +45,8 @@ export async function startToolsPlace({ endpoint }: DatabaseServer) {
     [join(plugins.bin, 'mintonce'), 'operator', `--kubeconfig=${place.kubeconfig}`, '--port=0'],
     { ready: /"event":"started"/, env: { MINTONCE_LISTEN_ADDRESS: HOST } },
   )
-  const awaitReady = (namespace: string, name = 'orders') =>
-    succeed(plane, ['-n', namespace, 'wait', '--for=condition=Ready', '--timeout=2m', `accountset/${name}`])
+  const awaitReady = (namespace: string) =>
+    succeed(plane, ['-n', namespace, 'wait', '--for=condition=Ready', '--timeout=2m', 'accountset/orders'])
   const addTeams = (teams: readonly object[]) =>
     admin.change(`${setsIn('db')}/orders`, ({ spec }) => {
       spec.teams = [...(spec.teams ?? []), ...teams]

@@ -166,16 +166,16 @@ test("a nested command verifies its server with its own CA, unless the user's va
 })
 
 test('a nested command does not connect in plaintext if the user has repeated the mode of the outer one', async () => {
-  await place.createNamespace('plain', local.endpoint)
-  await place.createSet('plain', 'plain', [{ name: 'report' }], { clientTLS: { mode: 'disable' } })
-  await place.createNamespace('encrypted', local.endpoint)
-  await place.createSet('encrypted', 'encrypted', [{ name: 'report' }], { clientTLS: { mode: 'require' } })
-  for (const name of ['plain', 'encrypted']) await place.awaitReady(name, name)
+  for (const [name, mode] of Object.entries({ plain: 'disable', encrypted: 'require' })) {
+    await place.createNamespace(name, local.endpoint)
+    await place.createSet(name, 'orders', [{ name }], { clientTLS: { mode } })
+    await place.awaitReady(name)
+  }
   const { attempt } = await openLaptop()
   const hasTls = `psql -XAtc 'SELECT ssl FROM pg_stat_ssl WHERE pid = pg_backend_pid()'`
   const nest = async (env: string) => {
-    const inner = `kubectl mint -n plain plain.report -- ${hasTls}`
-    return (await attempt(`kubectl mint -n encrypted encrypted.report -- env ${env} ${inner}`)).stdout
+    const inner = `kubectl mint -n plain orders.plain -- ${hasTls}`
+    return (await attempt(`kubectl mint -n encrypted orders.encrypted -- env ${env} ${inner}`)).stdout
   }
   expect([await nest('PGSSLMODE=require'), await nest('-u PGSSLMODE')]).toEqual(['t\n', 'f\n'])
 })
