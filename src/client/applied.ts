@@ -23,9 +23,3 @@ export function reasonOf(warning: string, { status }: Issued): NoticeReason | un
   const notice = status.notices?.find(({ message }) => toHeaderText(message) === warning)
   return NOTICE_REASONS.find((reason) => reason === notice?.reason)
 }
-
-/** Whether a warning of the response repeats its obstacle, for clients that do not read the condition. */
-export function repeatsObstacle(warning: string, issued: Issued): boolean {
-  const obstacle = findObstacle(issued)
-  return obstacle !== undefined && warning.endsWith(toHeaderText(obstacle.message))
-}

@@ -223,10 +223,13 @@ function withUnlistedReplicas(verdict: EngineVerdict, found: Status, stored: Sto
 /** Returns the facts that hold whether or not the operator has seen the Secret's current value. */
 function findLastingFacts(found: Status, stored: Stored): DatabaseReport {
   const entrySecret = stored.team === undefined ? stored.secretName : `${stored.team}.account`
-  const ownTeam = entrySecret === stored.secretName ? found.teams.get(stored.team ?? '') : undefined
+  const user = findUser(found, stored)
+  const team = found.teams.get(stored.team ?? '')
+  const ownTeam = entrySecret === stored.secretName ? team : undefined
   return {
     ...(!found.listedSecrets.has(entrySecret) && { isRemoved: true }),
-    ...(findUser(found, stored)?.staysLocked && { staysLocked: true }),
+    ...((team ?? user)?.keepsSessions && { keepsSessions: true }),
+    ...(user?.staysLocked && { staysLocked: true }),
     ...(ownTeam && { reportedMembers: ownTeam.applied.size + ownTeam.unapplied.length }),
     ...(ownTeam?.mayHaveLostMembers && { mayHaveLostMembers: true }),
   }
@@ -277,7 +280,7 @@ function findReplicaObstacle(user: User, { replicas }: Status): Sentence {
 }
 
 function judgeUser(who: string, user: User, { value, isRevoked }: Stored): EngineVerdict {
-  const { state, message, hasOtherPassword, missingRights, keepsSessions, sessions, unequalUsers } = user
+  const { state, message, hasOtherPassword, missingRights, sessions, unequalUsers } = user
   const { count, addresses, checkedAt } = sessions
   const counted = count === undefined ? {} : { sessions: { count, addresses, checkedAt } }
   if (user.hasStalePassword) {
@@ -292,7 +295,6 @@ function judgeUser(who: string, user: User, { value, isRevoked }: Stored): Engin
 
   const report = {
     ...counted,
-    ...(keepsSessions && { keepsSessions }),
     ...(unequalUsers && { unequalUsers }),
     ...(user.blockingCode && { blockingCode: user.blockingCode }),
     ...(missingRights && {

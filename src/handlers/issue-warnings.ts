@@ -70,9 +70,10 @@ export async function warnOfSlotsInUse(
  */
 export function explainWait(operation: IssueOptions['operation'], { applied, obstacle, report }: WaitResult) {
   if (operation !== 'Revoke') return { applied }
+  const isApplied = applied.status === 'True'
   const warnings: Notice[] = []
-  if (report?.keepsSessions) warnings.push({ reason: 'SessionsKept', message: SESSIONS_STAY })
-  if (applied.status === 'True' && report?.hasUnlistedReplicas)
+  if (isApplied && report?.keepsSessions) warnings.push({ reason: 'SessionsKept', message: SESSIONS_STAY })
+  if (isApplied && report?.hasUnlistedReplicas)
     warnings.push({ reason: 'UnlistedReplicas', message: UNLISTED_REPLICAS })
   return { applied: { ...applied, message: obstacle ?? applied.message }, warnings }
 }

@@ -3,7 +3,7 @@
  * that the job can tell when the chart has changed. Both add what they skipped, truncated to keep the entry small.
  */
 import { isObject, listAt, parseJson, textAt, textsOf } from '../../core/json.ts'
-import { OMITTED_SKIPS, omittedSkips } from '../../core/recognized-phrases.ts'
+import { OMITTED_SKIPS, omittedSkips } from '../../core/stored-phrases.ts'
 import { utf8 } from '../../core/text.ts'
 import type { HelmRelease } from '../../k8s/objects.ts'
 import type { ReleaseName } from '../sync/sync.ts'

@@ -271,6 +271,16 @@ test.for<[string, Partial<Stored>, object, true?]>([
   expect((await judgeWith(changes, reporting({}), spec)).report?.isRemoved).toBe(isRemoved)
 })
 
+test.each([
+  ['an account', undefined, reporting({ secretVersion: '6', keepsSessions: true })],
+  ['a team member', 'orders.analysts', ofTeam({ keepsSessions: true })],
+])('%s is known to keep its sessions before the revocation is applied', async (_, team, sets) => {
+  expect(await judgeWith({ isRevoked: true, team }, sets)).toMatchObject({
+    reason: 'Pending',
+    report: { keepsSessions: true },
+  })
+})
+
 test("only a team's own Secret reports on the members", async () => {
   const sets = ofTeam({ appliedVersions: '3 7', unapplied: [FAILED], mayHaveLostMembers: true })
   const team = 'orders.analysts'

@@ -1,6 +1,6 @@
 /** The AccountSet and Login manifests in the import folder. */
 
-import { UNTIL_FINISH } from '../../../core/recognized-phrases.ts'
+import { UNTIL_FINISH } from '../../../core/stored-phrases.ts'
 import { ACCOUNT_SET_API_VERSION, type TeamSpec } from '../../../k8s/crds/account-set.ts'
 import type { LoginSpec } from '../../../k8s/crds/login.ts'
 import { titleOf } from '../cluster/workloads.ts'

@@ -4,7 +4,7 @@
  */
 import { createReadStream } from 'node:fs'
 import { resolve } from 'node:path'
-import { UNTIL_FINISH } from '../../../core/recognized-phrases.ts'
+import { UNTIL_FINISH } from '../../../core/stored-phrases.ts'
 import { parseManifests } from '../../../k8s/node-yaml.ts'
 import { PostponedFileError } from './files.ts'
 import { createTextReader, InputTooLargeError } from './read-text.ts'

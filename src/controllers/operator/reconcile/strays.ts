@@ -4,7 +4,7 @@
  * can log in, because they may belong to an AccountSet of the same name in another cluster. A *foreign* user has only the
  * name of a former user, without the marker, and is never locked.
  */
-import { AT_OTHER_HOST, REMOVED_NAME } from '../../../core/recognized-phrases.ts'
+import { AT_OTHER_HOST, REMOVED_NAME } from '../../../core/stored-phrases.ts'
 import { parseTimestamp } from '../../../core/text.ts'
 import { shortDigest } from '../../../credentials/secret/value-location.ts'
 import type { Repair } from '../../../databases/database.ts'
