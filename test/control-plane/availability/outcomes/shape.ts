@@ -129,7 +129,7 @@ export function createResources(
   if (shape.accounts === 'dualPassword') web.dualPassword = true
   if (!shape.restart) Object.assign(login.spec, { restart: false, overlapSeconds: 8 })
   if (shape.admin === 'least-privilege') admin.stringData.username = 'least_privilege'
-  if (shape.listsReplica) server.replicas = [`${HOST}:${replicaPort}`]
+  server.replicas = shape.listsReplica ? [`${HOST}:${replicaPort}`] : []
   if (shape.verifiesTls)
     Object.assign(server, { tls: { caSecret: 'ca' }, clientTLS: { mode: 'verify-full' } })
   return [admin, createSecret(id, 'ca', { 'ca.crt': endpoint.tls.ca }), createSettings(id), set, login]
