@@ -65,8 +65,10 @@ test('the remedy for an account whose Login was deleted revokes its password and
     KUBECACHEDIR: join(folder, 'kubectl-cache'),
     PATH: [plugins.bin, dirname(binaries.kubectl), process.env.PATH].join(delimiter),
   }
-  expect(await command('sh', ['-c', found[0]?.remedy ?? ''], { env })).toMatchObject({ code: 0 })
-  expect(await shop.lockedOut()).toContain('the Secret')
+  // The remedy waits for the engine, which applies the revocation only when `lockedOut` is called.
+  const remedy = command('sh', ['-c', found[0]?.remedy ?? ''], { env })
+  await expect.poll(() => shop.lockedOut(), SOON).toContain('the Secret')
+  expect(await remedy).toMatchObject({ code: 0 })
   expect((await shop.credential('a')).spec.deliverTo).toBeUndefined()
   expect(await complaints(shop.db)).toEqual([])
 })

@@ -138,7 +138,7 @@ test('a mirrored Secret gets a warning, and a Login for each namespace keeps its
   await application.sync(({ login }) => Object.assign(login.spec, { secret: { annotations } }))
   await expectRotatable('MirroredSecret')
   expect(await diagnose()).toMatchObject([
-    { level: 'warning', problem: expect.stringContaining('give each namespace its own accounts and Login') },
+    { level: 'warning', remedy: expect.stringContaining('give each namespace its own accounts and Login') },
   ])
   const copy = await application.readUri()
   await rotate()

@@ -82,7 +82,7 @@ test("doctor's remedy detaches the Login, and applying it again then changes not
   const commands = codeOf('#detach-admin-login').trim().replaceAll('\n', ' && ')
   expect(findings).toMatchObject([
     { level: 'warning', remedy: expect.stringContaining(commands) },
-    { level: 'warning', problem: expect.stringContaining('DowntimeOnRestart') },
+    { level: 'warning', reason: 'DowntimeOnRestart' },
   ])
   await succeed('bash', ['-c', findings[0]?.remedy ?? ''])
   expect(await readFindings()).toEqual([])
