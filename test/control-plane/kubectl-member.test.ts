@@ -216,9 +216,9 @@ test('a denied tunnel names the missing permission', async () => {
   })
 })
 
-test('kubectl revoke mentions the pooler, with and without --wait', async () => {
+test('kubectl revoke mentions the pooler, with and without a wait', async () => {
   const pooler = 'If orders.db.svc:5432 is a connection pooler, restart it'
-  const { stderr } = await asMaria('kubectl revoke -n db orders.analysts')
+  const { stderr } = await asMaria('kubectl revoke -n db orders.analysts --wait=0')
   expect(stderr).toContain(`The password stops working once the engine applies the change.\n${pooler}`)
   expect((await asMaria('kubectl revoke -n db orders.analysts --wait=2m')).stderr).toContain(pooler)
 })

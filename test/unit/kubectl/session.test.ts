@@ -140,6 +140,15 @@ describe('after a successful command, the exit code', () => {
     })
   })
 
+  test('is 8 at once if a listed replica may still accept the password', async () => {
+    const api = Object.assign(account(), { accountSet: 'orders' })
+    const withReplica = (text: string) => text.replace('"history"', '"uncheckedReplicas":["orders-2"],$&')
+    expect(await runCommand(api, ['--wait=1h'], withReplica)).toMatchObject({
+      code: 8,
+      stderr: expect.stringMatching(/error: the password is revoked on the primary.*orders-2/),
+    })
+  })
+
   test('is 0 beside an unlisted standby', async () => {
     const api = Object.assign(withLimit(HOUR), { accountSet: 'orders' })
     const withStandby = (text: string) =>
