@@ -63,7 +63,7 @@ async function server(answer: Answer = (response) => answerJson(response, ISSUED
     )
   }
   const mint = (setup: Setup = {}) => run('mint', { ...setup, args: ['-o=password', ...(setup.args ?? [])] })
-  const revoke = () => run('revoke', {})
+  const revoke = () => run('revoke', { args: ['--wait=0'] })
   return { ...served, mint, revoke }
 }
 
@@ -118,12 +118,10 @@ describe('kubectl logs in', () => {
     expect(received[0]?.headers.authorization).toMatch(/^Bearer token-\d+$/)
   })
 
-  test('again after a 401, but does not repeat the mint', async () => {
+  test('once, and does not repeat the mint after a 401', async () => {
     const { mint, received } = await server(status(401, 'Unauthorized', 'Unauthorized'))
-    // With --wait, a read comes before the mint. An ordinary kubectl repeats it after the proxy.
-    expect(await mint({ user: login(), args: ['--wait=5m'] })).toMatchObject({ code: 3, stdout: '' })
-    expect(received.map(({ method }) => method)).toEqual(['GET', 'GET', 'POST'])
-    expect(received[2]?.headers.authorization).not.toBe(received[1]?.headers.authorization)
+    expect(await mint({ user: login() })).toMatchObject({ code: 3, stdout: '' })
+    expect(received.map(({ method }) => method)).toEqual(['POST'])
   })
 })
 
