@@ -201,27 +201,35 @@ describe('in transaction mode', () => {
     expect(admitted).toEqual([false, false])
   })
 
-  test('a revocation takes the round trips of a direct one, and two more to detect the mode', async () => {
-    const changes = await setUp()
-    async function countRoundTrips(port: number): Promise<number> {
-      const proxy = await startProxy(port)
-      let count = 0
-      // Without TLS, each round trip after the login begins with Query, Parse or Bind.
-      proxy.edit = (data) => {
-        if ('QPB'.includes(data.toString('latin1', 0, 1))) count++
-        return data
+  // Two detect the pool mode. For a function, two searches release and take the mutex, and three reads compare the user.
+  test.each([
+    ['an ordinary user', false, 2],
+    ['the owner of a function', true, 9],
+  ])(
+    'revoking %s takes only a few more round trips than on a direct connection',
+    async (_, ownsFunction, more) => {
+      const changes = await setUp()
+      async function countRoundTrips(port: number): Promise<number> {
+        const proxy = await startProxy(port)
+        let count = 0
+        // Without TLS, each round trip after the login begins with Query, Parse or Bind.
+        proxy.edit = (data) => {
+          if ('QPB'.includes(data.toString('latin1', 0, 1))) count++
+          return data
+        }
+        const user = kit.account({}, kit.open({ ...changes, port: proxy.port, tls: { mode: 'disable' } }))
+        await user.live()
+        if (ownsFunction) await createFunction(user)
+        user.revoke()
+        count = 0
+        expect(await user.reconcile()).toMatchObject({ state: 'Applied' })
+        return count
       }
-      const user = kit.account({}, kit.open({ ...changes, port: proxy.port, tls: { mode: 'disable' } }))
-      await user.live()
-      user.revoke()
-      count = 0
-      expect(await user.reconcile()).toMatchObject({ state: 'Applied' })
-      return count
-    }
-    const direct = await countRoundTrips(server.endpoint.port)
-    expect(direct).toBeGreaterThan(20)
-    expect(await countRoundTrips(changes.port)).toBe(direct + 2)
-  })
+      const direct = await countRoundTrips(server.endpoint.port)
+      expect(direct).toBeGreaterThan(20)
+      expect(await countRoundTrips(changes.port)).toBe(direct + more)
+    },
+  )
 
   test('two runs of rotate-admin can finish the same rotation', async () => {
     const place = await createPlace(kit, { port: (await setUp()).port })
