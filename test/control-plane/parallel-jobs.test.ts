@@ -283,7 +283,7 @@ test('on MariaDB, a procedure with CALL blocks the slot, and mintonce.sh reports
   onTestFinished(session.close)
   await session.query('CREATE PROCEDURE my_app.outer_step() CALL my_app.inner_step()')
   const { code, stderr } = await job.finish()
-  expect([code, stderr]).toEqual([4, expect.stringMatching(/^the user is locked and has no session/m)])
+  expect([code, stderr]).toEqual([4, expect.stringMatching(/The user is locked and has no session/)])
   expect(stderr).not.toContain('may work')
   expect([await logsIn(maria, job), await isAlive(session)]).toEqual([false, false])
   const next = await start()
