@@ -13,6 +13,8 @@ import { ASK_DOCTOR, notYet, type Waited } from './wait.ts'
 type Wait = Pick<Issue, 'isWaitExplicit'>
 type SessionFacts = Pick<Waited, 'keepsSessions' | 'hasUnlistedReplicas'>
 
+export const MAY_STILL_WORK = `The old password and its sessions may still work. ${ASK_DOCTOR}`
+
 /**
  * Adds what the response to a revocation has already shown. A caller who cannot follow the Credential must not succeed
  * if the password or a session is known to be at risk.
@@ -55,9 +57,6 @@ export const judgeMint = (waited: Waited, wait: Wait): Exit =>
 export function judgeRevocation(change: string, waited: Waited, wait: Wait): Exit {
   const unconfirmed = judgeUnconfirmed(change, waited, wait)
   if (unconfirmed?.code === EXIT.done) return unconfirmed
-  if (unconfirmed) {
-    const advice = `The old password and its sessions may still work. ${ASK_DOCTOR}`
-    return { ...unconfirmed, lines: [...unconfirmed.lines, advice] }
-  }
+  if (unconfirmed) return { ...unconfirmed, lines: [...unconfirmed.lines, MAY_STILL_WORK] }
   return judgeSurvivors(waited) ?? { code: EXIT.done, lines: waited.report ? [`${waited.report}.`] : [] }
 }

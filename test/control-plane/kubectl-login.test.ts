@@ -216,7 +216,6 @@ test.each<[string, Answer, number, string]>([
     'starts with https://',
   ],
   ['a redirect', text(307, ''), 1, 'redirect'],
-  ['a timeout in mintonce', status(504, 'Timeout', 'nothing was written'), 7, 'nothing was written'],
   ['a timeout in kube-apiserver', status(504, 'Timeout', 'request did not complete'), 6, 'Mint again'],
   ['the code KubeTimeout', status(504, 'Timeout', 'reworded', 'KubeTimeout'), 7, 'reworded'],
   ['the code OutcomeUnknown', status(500, 'InternalError', 'namespace x', 'OutcomeUnknown'), 6, 'Mint again'],

@@ -7,8 +7,8 @@ import { sleep } from '../../core/time-limit.ts'
 import { EXIT, type Exit, type ExitCode, WORTH_RETRYING } from '../exit-codes.ts'
 import { describeObstacle } from '../obstacle.ts'
 import { adviseOnPoolers } from '../open-sessions.ts'
-import { explainSurvivors, judgeSurvivors, judgeUnconfirmed } from '../outcome.ts'
-import { ASK_DOCTOR, isApplied, isUnapplied, judgeApplied, type Waited } from '../wait.ts'
+import { explainSurvivors, judgeSurvivors, judgeUnconfirmed, MAY_STILL_WORK } from '../outcome.ts'
+import { isApplied, isUnapplied, judgeApplied, type Waited } from '../wait.ts'
 import { passwordStateOf } from './choose.ts'
 import { type Context, LIST_TIMEOUT_MS } from './context.ts'
 import { type Counts, explainNewPasswords, fullName, warnOfUnconfirmed } from './messages.ts'
@@ -147,7 +147,7 @@ function reportResults(
   }
   const repeats = earlier.filter((each) => repeated.has(fullName(each)))
   for (const line of adviseOnPoolers(repeats.map(({ status }) => status))) say(line)
-  if (exits.includes(EXIT.notApplied)) say(ASK_DOCTOR)
+  if (exits.includes(EXIT.notApplied)) say(MAY_STILL_WORK)
   return {
     exits,
     doubtful: [...revoked.keys()].filter((name) => results.get(name)?.code !== EXIT.done).length,
