@@ -211,7 +211,7 @@ test('an interactive credential plugin gets the terminal before the proxy logs i
     login: 'echo $VERB $([ -t 0 ] && echo terminal) >> verbs',
   })
   expect(await result).toMatchObject({ code: 0 })
-  expect(await lines('verbs')).toEqual(['get terminal', 'proxy'])
+  expect(await lines('verbs')).toEqual(['create terminal', 'proxy'])
 })
 
 test('with --request-timeout, an ordinary kubectl logs in first, and prompts once', async () => {
