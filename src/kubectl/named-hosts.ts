@@ -1,5 +1,5 @@
 /**
- * Finds the servers that the arguments of a PostgreSQL or MySQL tool name. Such an argument replaces the host of a tunnel
+ * Finds the servers that the arguments of a database tool name. Such an argument replaces the host of a tunnel
  * but not its port, so `pg_restore -h localhost` would overwrite the account's own database.
  */
 import { basename } from 'node:path'
@@ -90,6 +90,14 @@ export function findMysqlHosts(program: string, args: readonly string[]): readon
   return readArguments(words, [{ short: 'hPSu', long: `${servers.join(' ')} user` }, syntax])
     .filter(([name]) => ['h', 'S', ...servers].includes(name))
     .map(([, value]) => value)
+}
+
+/** For the tools of Redis, Valkey and ClickHouse, whose options are not clustered. */
+export function findPlainHosts(_program: string, args: readonly string[]): readonly string[] {
+  return args.flatMap((arg, index) => {
+    const [isHostOption, attached] = /^(?:-h|--host(?:=(.*))?)$/s.exec(arg) ?? []
+    return isHostOption ? (attached ?? args[index + 1] ?? []) : []
+  })
 }
 
 /** Splits arguments as `getopt_long` does, with clusters and abbreviations. It skips the options without a value. */

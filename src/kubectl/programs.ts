@@ -16,7 +16,7 @@ import { codeOf } from '../core/error-code.ts'
 import { type TlsWithFile, toolOptions } from '../core/tls-options.ts'
 import type { Environment } from './address-options.ts'
 import { EXIT, KubectlError } from './exit-codes.ts'
-import { findMysqlHosts, findPostgresqlHosts } from './named-hosts.ts'
+import { findMysqlHosts, findPlainHosts, findPostgresqlHosts } from './named-hosts.ts'
 import { withoutOuterSettings } from './nesting.ts'
 
 interface ConnectionDetails {
@@ -116,6 +116,7 @@ const CLICKHOUSE: Omit<Program, 'names'> = {
       '</config>\n',
     ].join(''),
   unless: /^(-[Cc]|--config(-file)?(=|$)|clickhouse:)/,
+  findHosts: findPlainHosts,
   ignoresTls: true,
 }
 
@@ -131,10 +132,17 @@ const PROGRAMS: readonly Program[] = [
     names: /^(redis|valkey)-cli$/,
     env: ({ password }) => ({ REDISCLI_AUTH: password, VALKEYCLI_AUTH: undefined }),
     args: (details) => ['--user', details.username, ...redisAddress(details)],
+    findHosts: findPlainHosts,
     ignoresTls: true,
   },
   // These take a password only on the command line, where other users could read it. The address keeps them off a local server.
-  { names: /^(redis|valkey)-benchmark$/, env: ANY.env, args: redisAddress, ignoresTls: true },
+  {
+    names: /^(redis|valkey)-benchmark$/,
+    env: ANY.env,
+    args: redisAddress,
+    findHosts: findPlainHosts,
+    ignoresTls: true,
+  },
   { names: /^clickhouse-client$/, ...CLICKHOUSE },
   { names: /^clickhouse$/, subcommand: 'client', ...CLICKHOUSE },
 ]

@@ -9,6 +9,10 @@ const hostsOf = (line: string) =>
 
 test.each([
   'psql -h db',
+  'redis-cli -h db flushall',
+  'valkey-benchmark -n 1 -h db',
+  'clickhouse-client --host=db',
+  'clickhouse client --host db',
   'psql -hdb app',
   'psql app -Xqh db',
   'psql -Athdb',
@@ -94,6 +98,8 @@ test.each([
   // With its own option file, the tool does not get the tunnel's port.
   'mysqladmin --no-defaults -h db ping',
   'df -h',
+  'redis-cli -h',
+  'clickhouse-client --history_file=db',
   'constructor -h db',
 ])('%s names none', (line) => {
   expect(hostsOf(line)).toEqual([])
