@@ -145,9 +145,9 @@ test.each([
       const { code, stdout, stderr } = await asMaria(
         `kubectl mint -n ${shop.db} orders.analysts -- ${client} 'SELECT 42'`,
       )
-      expect([code, stdout.trim()], stderr).toEqual([0, '42'])
-      // A wait that has timed out prints another warning.
-      expect(stderr).toMatch(new RegExp(`warning: the password is revoked on the primary.*${replicaName}`))
+      expect([code, stdout.trim()], stderr).toEqual([8, '42'])
+      // A wait that has timed out prints another message.
+      expect(stderr).toMatch(new RegExp(`error: the password is revoked on the primary.*${replicaName}`))
     }
     expect(await kubectlStatus('get credential orders.analysts')).toMatchObject({
       uncheckedReplicas: [replicaName],
