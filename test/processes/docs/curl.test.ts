@@ -164,7 +164,7 @@ describe('examples/curl/mintonce.sh', () => {
 
   const status = (code: number, message: string, more: object = {}): Instead => ({
     code,
-    body: JSON.stringify({ kind: 'Status', apiVersion: 'v1', code, reason: 'Any', message, ...more }),
+    body: JSON.stringify({ kind: 'Status', status: 'Failure', code, reason: 'Any', message, ...more }),
   })
   const stored = (answer: unknown): Instead => ({ code: 201, body: JSON.stringify(answer) })
   const to = (code: number): Instead => ({ code, body: '', location: 'https://elsewhere.test/' })
