@@ -151,10 +151,11 @@ describe('the upgrade', () => {
 })
 
 describe("the rollback to the last release's manifests, mint service and operator", () => {
-  beforeAll(async () => {
+  test('keeps the passwords and the sessions', async () => {
     expect(await today.stop('SIGTERM')).toBe(0)
     await (await getCluster()).install(LAST_RELEASE)
     await (await start(LAST_RELEASE)).passes()
+    for (const slot of slots) await expectAccess(slot, true)
   })
 
   test(
