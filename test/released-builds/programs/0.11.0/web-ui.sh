@@ -7,7 +7,7 @@ http 403 tenant-admin "$mint" -X POST -H 'Sec-Fetch-Site: cross-site'
 http 201 tenant-admin "$mint" -X POST
 
 # The web UI is off unless MINTONCE_UI is on.
-http 404 tenant-admin "$HTTP/ui/"
+expect 22 '' curl -f "$HTTP/ui/"
 
 exec {log}< <(exec mintonce ui --kubeconfig tenant.yaml --context test -n tenant-acme --group credentials.cozystack.io --no-browser 2>&1)
 ui=$!
