@@ -97,7 +97,7 @@ Running a command:
   their own mechanism. All other programs, including PostgreSQL clients, receive PGUSER, PGPASSWORD,
   DB_USERNAME and DB_PASSWORD. With --forward, they also receive PGHOST, PGPORT, DB_HOST and DB_PORT. If the
   account has an address, the plugin passes its host and database to the command, and opens a tunnel if the
-  host is a Service. Through a tunnel, a database's own client tool must not name another host with -h or --host:
+  host is a Service. Through a tunnel, a database's client must not name another host with -h or --host:
   the plugin then exits with code 2 before minting.
 
   The commands of a team member on one machine share a password, and the last one to exit revokes it. With

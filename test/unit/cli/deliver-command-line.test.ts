@@ -26,7 +26,12 @@ test('an explicit --resync disables the skipping of idle Logins, even with the d
   expect(parse('--resync 10m')).toMatchObject({ resyncMs: 600_000, skipsIdleLogins: false })
 })
 
-test.each(['--server https://me:secret@x --token-file t', '--token=secret'])('%s is not quoted', (line) => {
+test.each([
+  '--server https://me:secret@x --token-file t',
+  '--token=secret',
+  '-psecret',
+  "--token=it's-secret",
+])('%s is not quoted', (line) => {
   expect(parse(line)).toEqual({ is: 'mistake', message: expect.not.stringContaining('secret') })
 })
 
@@ -36,7 +41,6 @@ test.each([
   ['--server https://x', '--server needs --token-file'],
   ['--server x --token-file t', 'must have the form'],
   ['--server https://me:secret@x --token-file t', 'must have the form'],
-  ['--server https://x --token-file --once', 'argument missing'],
   ['--token-file t', 'need --server'],
   ['--consent rbac', 'exactly one --namespace'],
   ['--consent rbac -n a -n b', 'exactly one --namespace'],

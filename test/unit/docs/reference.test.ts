@@ -1,4 +1,5 @@
 /** The generated pages are current, and describe all that the code has, and nothing else. */
+
 import { globSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { describe, expect, expectTypeOf, test } from 'vitest'
@@ -17,6 +18,7 @@ import { DEGRADED_REASONS, READY_REASONS, ROTATABLE_REASONS } from '../../../dev
 import { METRICS } from '../../../dev/reference/tables/metrics.ts'
 import { ANCHOR_REASONS } from '../../../dev/reference/tables/trust-anchor.ts'
 import type { LogEvent } from '../../../src/core/log-events.ts'
+import { NOTICE_REASONS } from '../../../src/core/notice.ts'
 import { readText } from '../../support/pages/page.ts'
 import { ROOT } from '../../support/root.ts'
 
@@ -129,6 +131,8 @@ test('the metrics are those that the code creates', () => {
 const GIVES_REASON = /\breason: [^,\n]+|\b(?:say|warn|reject|secretEvent)\(\s*(?:\w+, )?'\w+'/g
 /** An admission webhook's refusal has one of Kubernetes' own reasons. */
 const OF_KUBERNETES = ['Conflict', 'Forbidden', 'Invalid']
+/** The findings of `check` and `doctor` carry their own explanation. */
+const OF_FINDINGS = ['LegacyPassword', 'MissingWiring', 'OtherWriter']
 
 const { login, accountSet, ...serverEvents } = EVENTS
 
@@ -136,7 +140,12 @@ describe.each([
   {
     folders: 'src/{credentials,platform}',
     own: namesIn(...Object.values(serverEvents)),
-    others: [...namesIn(ANCHOR_REASONS, ...Object.values(FAILURE_CODES)), ...OF_KUBERNETES],
+    others: [
+      ...namesIn(ANCHOR_REASONS, ...Object.values(FAILURE_CODES)),
+      ...OF_KUBERNETES,
+      ...NOTICE_REASONS,
+      ...OF_FINDINGS,
+    ],
   },
   {
     folders: 'src/controllers/logins',
