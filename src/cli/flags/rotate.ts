@@ -29,7 +29,7 @@ export function declareRotate(program: Parser, onParsed: OnParsed<RotateCommand>
     exitCodes: {
       0: 'Success',
       1: 'Failure or timeout. With --wait, also if a workload is down at the end',
-      3: 'Rotated, but the revocation is unconfirmed, or sessions may survive on an unlisted replica',
+      3: 'Rotated, but the revocation is unconfirmed, or old sessions may survive',
     },
   })
     .argument('<LOGIN>', 'name of the Login', loginName)

@@ -1,5 +1,4 @@
 /** `--wait` and `--leaked`: prints each step until the rotation is complete and every revocation has a result. */
-import { UNLISTED_REPLICAS } from '../../core/unchecked-replicas.ts'
 import { CallError } from '../../k8s/client/call-error.ts'
 import { fullName, type Login } from '../../k8s/crds/login.ts'
 import { judgeProgress, type Progress } from './progress.ts'
@@ -54,7 +53,7 @@ const hasRotationEnded = ({ is }: Progress): boolean => is === 'finished' || is 
 const hasRolloutEnded = ({ is, outage, hasNewOutage = false }: Progress): boolean =>
   is === 'stopped' || (is === 'finished' && (outage === undefined || hasNewOutage))
 
-const isDone = ({ is }: Verdict): boolean => is === 'applied' || is === 'unlisted'
+const isDone = ({ is }: Verdict): boolean => is === 'applied' || is === 'survivors'
 
 /** Checks each revocation that has not been applied yet and prints any changes. */
 async function updateVerdicts(services: RotateServices, revokes: readonly Revoke[], verdicts: Verdicts) {
@@ -92,9 +91,9 @@ function conclude(
   else if (progress.is === 'running')
     printError(`timed out. The rotation continues in the background: ${seeStatus}`)
 
-  const unlisted = [...verdicts].filter(([, { is }]) => is === 'unlisted')
-  if (unlisted.length > 0)
-    printError(`warning: the old sessions are not known to have ended. ${UNLISTED_REPLICAS}`)
+  const survivors = [...verdicts.values()].find(({ is }) => is === 'survivors')
+  if (survivors)
+    printError(`warning: the old sessions are not known to have ended, although ${survivors.text}`)
   const open = [...verdicts].filter(([, verdict]) => !isDone(verdict))
   for (const [{ account }, { text }] of open)
     printError(`the old password of ${fullName(account)} may still work: ${text}`)
@@ -111,5 +110,5 @@ function conclude(
     printError(`${failsForOutage ? 'the password is rotated, but' : 'warning:'} ${progress.outage}`)
 
   if (progress.is !== 'finished' || hasFailedRevoke || failsForOutage) return EXIT.failed
-  return open.length + unlisted.length > 0 ? EXIT.unconfirmed : EXIT.done
+  return open.length > 0 || survivors ? EXIT.unconfirmed : EXIT.done
 }

@@ -112,9 +112,9 @@ async function revokeAccount(
 export interface Verdict {
   /**
    * The state of the revocation. `unconfirmed`: the engine does not report. `unchecked`: only a replica is left.
-   * `unlisted`: it is applied, but a replica is out of the operator's reach. `failed`: it requires manual intervention.
+   * `survivors`: it is applied, but the operator cannot terminate all sessions. `failed`: it requires manual intervention.
    */
-  readonly is: 'applied' | 'pending' | 'unchecked' | 'unlisted' | 'unconfirmed' | 'failed'
+  readonly is: 'applied' | 'pending' | 'unchecked' | 'survivors' | 'unconfirmed' | 'failed'
   readonly text: string
 }
 
@@ -135,7 +135,7 @@ export async function judgeRevoke({ mintonce }: RotateServices, revoke: Revoke):
     }
 
   if (status.hasUnlistedReplicas && isApplied(read.value))
-    return { is: 'unlisted', text: `the old password is revoked. ${UNLISTED_REPLICAS}` }
+    return { is: 'survivors', text: `the old password is revoked. ${UNLISTED_REPLICAS}` }
 
   // The Login controller may have minted the account since. Without an unchecked replica, an applied password proves that
   // the preceding revocation is complete.
@@ -148,7 +148,10 @@ export async function judgeRevoke({ mintonce }: RotateServices, revoke: Revoke):
     return { is: 'failed', text: `the revocation is stored, but ${result.but}` }
 
   if (spec.accountSet === undefined || result.keepsSessions)
-    return { is: 'applied', text: `the old password is revoked. ${OPEN_SESSIONS}` }
+    return {
+      is: result.keepsSessions ? 'survivors' : 'applied',
+      text: `the old password is revoked. ${OPEN_SESSIONS}`,
+    }
   if (status.clientHost) {
     const ended = 'the old password is revoked and its sessions on the server are terminated'
     return { is: 'applied', text: `${ended}. ${adviseOnPooler(status.clientHost)}` }

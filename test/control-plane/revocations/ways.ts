@@ -39,7 +39,7 @@ export interface Way {
   readonly waits: boolean
   /**
    * Whether it may exit with 0 although the AccountSet leaves sessions open. A job closes its own sessions, and
-   * `rotate --leaked` reports them.
+   * the last release's `rotate --leaked` only reports them.
    */
   readonly toleratesSessions?: true
   readonly results: Readonly<Record<Knowledge, Report['result']>>
@@ -276,7 +276,12 @@ export const WAYS: readonly Way[] = [
     ({ namespace }) => `kubectl mint -n ${namespace} orders.terminals --`,
   ),
   afterCommand('with_password', 'jobs', failing(4), () => `${HELPER}; with_password orders.jobs 3600`),
-  afterLeak('mintonce rotate --leaked', 'web', failing(1, { unlisted: 3 }), () => 'mintonce'),
+  afterLeak(
+    'mintonce rotate --leaked',
+    'web',
+    failing(1, { keepsSessions: 3, unlisted: 3 }),
+    () => 'mintonce',
+  ),
   afterLeak(
     'mintonce rotate --leaked of the last release',
     'old',

@@ -375,15 +375,17 @@ describe('--leaked', () => {
       (credential) => inSet(credential) && Object.assign(credential.status, { clientHost: 'pooler:6432' }),
       /db\/a: .*sessions on the server are terminated\. If pooler:6432 is a connection pooler, restart it/,
     ],
-    [
-      'with allowOpenSessions',
-      (credential) => inSet(credential) && Object.assign(credential.status, { keepsSessions: true }),
-      /db\/a: .*open sessions stay/,
-    ],
   ])('reports the state of the sessions %s', async (_name, edit, line) => {
     const { hooks, run } = await start()
     hooks.editCredential = edit
     expect(await run(LEAKED)).toMatchObject({ code: 0, stdout: expect.stringMatching(line) })
+  })
+
+  test('exits 3 if allowOpenSessions has left the sessions open', async () => {
+    const { hooks, run } = await start()
+    hooks.editCredential = (credential) =>
+      inSet(credential) && Object.assign(credential.status, { keepsSessions: true })
+    expect(await run(LEAKED)).toMatchObject({ code: 3, stderr: expect.stringMatching(/open sessions stay/) })
   })
 
   test('fails while a replica is unchecked, even if the account is applied', async () => {
