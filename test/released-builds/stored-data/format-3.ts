@@ -24,9 +24,13 @@ const UNSEEN = 'no helper has seen this Login since it was loaded'
 const loginIn = ({ objects }: Anything) => objects.find(({ kind }: Anything) => kind === 'Login')
 const pathOf = (object: Anything) => `${collectionOf(object)}/${object.metadata.name}`
 const readyOf = (login: Anything) => login.status?.conditions?.[0]
-/** Without its messages, and without the condition that released versions did not write. */
+/**
+ * Without its messages, and without the conditions that released versions did not write. A revoked Login gets Degraded
+ * after a grace period, which may or may not have passed.
+ */
 function asReleased({ conditions, ...status }: Anything) {
-  const released = conditions.filter(({ type }: Anything) => type !== 'Rotatable')
+  const added = conditions[0].reason === 'Revoked' ? ['Rotatable', 'Degraded'] : ['Rotatable']
+  const released = conditions.filter(({ type }: Anything) => !added.includes(type))
   return { ...status, conditions: released.map(({ message: _message, ...condition }: Anything) => condition) }
 }
 
