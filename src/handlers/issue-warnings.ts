@@ -4,7 +4,7 @@ import type { Notice, Warning } from '../core/notice.ts'
 import { timeLimit, whenAborted } from '../core/time-limit.ts'
 import { UNLISTED_REPLICAS } from '../core/unchecked-replicas.ts'
 import type { Account, Target, UseCheck } from '../credentials/account.ts'
-import type { Member } from '../credentials/team/member.ts'
+import { countMembers, type Member } from '../credentials/team/member.ts'
 import { findRelease, listSlots } from '../credentials/team/slots.ts'
 import { warnOfUnsafeName } from '../credentials/team/unsafe-names.ts'
 import { readCredential } from '../credentials/view/view.ts'
@@ -112,6 +112,37 @@ export async function checkRevoke(
     ...(obstacle && { obstacle: { ...applied, message: obstacle } }),
     report,
   }
+}
+
+const LOST_MEMBER: Applied = {
+  type: 'Applied',
+  status: 'False',
+  reason: 'Pending',
+  message:
+    "a member's Secret may have been deleted, and the operator has not confirmed that their user is locked. If that was your Secret, your password may still work",
+}
+
+/**
+ * Checks a revocation by a caller who has no Secret in the team. If that Secret was deleted, the password works until the
+ * operator has locked the user. Nothing names such a member, so any of them counts. A failed read results in no warning.
+ */
+export async function checkLostMembers(
+  { kube, engines }: { readonly kube: Pick<Kube, 'listSecrets'>; readonly engines: Pick<Engines, 'check'> },
+  teamSecret: StoredSecret,
+  deadline: AbortSignal,
+): Promise<RevokeCheck> {
+  const { report: { reportedMembers = 0, mayHaveLostMembers } = {} } = await checkRevoke(
+    engines,
+    teamSecret,
+    deadline,
+  )
+  const { signal, clear } = timeLimit(CHECK_MS, deadline)
+  const members = reportedMembers > 0 ? await countMembers(kube, teamSecret, { signal }) : undefined
+  clear()
+  const isLost = mayHaveLostMembers || (members?.ok && members.value < reportedMembers)
+  return isLost
+    ? { warnings: [{ reason: 'NotApplied', message: LOST_MEMBER.message }], obstacle: LOST_MEMBER }
+    : { warnings: [] }
 }
 
 const describeObstacle = (obstacle: string): string =>

@@ -30,6 +30,7 @@ import { deferredEmitter, immediateEmitter } from './emit.ts'
 import { authorize, toAuthor } from './identity.ts'
 import {
   checkIfUsed,
+  checkLostMembers,
   checkRevoke,
   explainWait,
   type RevokeCheck,
@@ -94,7 +95,10 @@ const issueHandler =
     const { secret, hadNothingToRevoke, noEffect } = issued.value
     const answer = (findings?: Findings) => respond(services, admitted.value, issued.value, findings)
     if (dryRun) return answer()
-    if (hadNothingToRevoke) return answer(waitMs ? { applied: NOTHING_TO_APPLY } : {})
+    if (hadNothingToRevoke) {
+      const check = await checkLostMembers(services, secret, c.get('writeSignal'))
+      return answer(waitMs ? { applied: check.obstacle ?? NOTHING_TO_APPLY } : check)
+    }
     if (noEffect) return answer({ applied: notReferenced(noEffect) })
     if (!waitMs && operation === 'Revoke')
       return answer(await checkRevoke(services.engines, secret, c.get('writeSignal')))

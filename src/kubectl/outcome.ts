@@ -48,11 +48,13 @@ export function judgeSurvivors(facts: SessionFacts, prefix = ''): Exit | undefin
   return lines.length > 0 ? { code: EXIT.notReported, lines } : undefined
 }
 
-export const judgeMint = (waited: Waited, wait: Wait): Exit =>
-  judgeUnconfirmed('the change', waited, wait) ?? {
-    code: EXIT.done,
-    lines: waited.missingRights ? [`warning: ${waited.missingRights}`] : [],
-  }
+export function judgeMint(waited: Waited, wait: Wait): Exit {
+  const unconfirmed = judgeUnconfirmed('the change', waited, wait)
+  if (unconfirmed?.code === EXIT.notApplied)
+    return { ...unconfirmed, lines: [...unconfirmed.lines, ASK_DOCTOR] }
+  const { missingRights } = waited
+  return unconfirmed ?? { code: EXIT.done, lines: missingRights ? [`warning: ${missingRights}`] : [] }
+}
 
 export function judgeRevocation(change: string, waited: Waited, wait: Wait): Exit {
   const unconfirmed = judgeUnconfirmed(change, waited, wait)

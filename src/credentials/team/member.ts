@@ -1,4 +1,6 @@
 /** Resolves a team name to the calling member's own account. */
+import { textAt } from '../../core/json.ts'
+import { ACCOUNT_SET_LABEL, TEAM_LABEL } from '../../core/labels.ts'
 import { toStoredPerson } from '../../core/person-names.ts'
 import { fail, ok, type Result } from '../../core/result.ts'
 import { utf8 } from '../../core/text.ts'
@@ -68,6 +70,17 @@ export async function readMember(
     return fail({ reason: 'secret_foreign', name, secret: member.secretName, why, advice })
   }
   return ok({ ...member, secret })
+}
+
+/** Counts the accounts of a team's members, including slots, that have a Secret. */
+export async function countMembers(
+  kube: Pick<Kube, 'listSecrets'>,
+  { metadata: { namespace = '', labels } }: StoredSecret,
+  options: KubeCallOptions,
+): Promise<Result<number>> {
+  const labelSelector = [ACCOUNT_SET_LABEL, TEAM_LABEL].map((key) => `${key}=${textAt(labels, key)}`).join()
+  const page = await kube.listSecrets(namespace, { ...options, labelSelector })
+  return page.ok ? ok(page.value.items.filter(readPerson).length) : page
 }
 
 /** The account as it is before its first password. */

@@ -85,6 +85,14 @@ export function testDefaults(getCluster: () => Cluster): void {
     const login = { username: decode(data.username), password: decode(data.password) }
     expect(await site.logsIn(login)).toBe(false)
     expect(offboarded, '--person fails for a deleted Secret').toMatchObject({ result: 8 })
+    for (const flags of ['', cluster.serverFlags.direct, cluster.serverFlags.worker])
+      expect(await kubectl('revoke', `orders.analysts ${flags}`), `so does the team's name ${flags}`).toEqual(
+        {
+          result: 8,
+          messages: expect.stringContaining('your password may still work'),
+        },
+      )
+    expect(await kubectl('revoke', 'orders.analysts --wait=0')).toMatchObject({ result: 0 })
     expect(await holder.findSurvivors()).toEqual({ password: true, session: true })
 
     // With the operator down, only a command that does not wait can succeed.
@@ -119,6 +127,7 @@ export function testDefaults(getCluster: () => Cluster): void {
     expect(mistaken, "a team's name is not the team").toMatchObject({ result: 4 })
     expect(await runAdvice(mistaken)).toMatchObject({ result: 0 })
     expect(await member.findSurvivors()).toEqual(NEITHER)
+    expect(await kubectl('revoke', 'orders.analysts'), 'nobody is left').toMatchObject({ result: 0 })
 
     const first = await mint(site, 'reports')
     const holder = await site.hold(first.login)

@@ -71,7 +71,10 @@ async function startMachine() {
     return async function exit(): Promise<void> {
       child.stdin.end('\n')
       const { code, stderr } = await result
-      expect(code, stderr).toBe(0)
+      // The team has no AccountSet, which today's plugin reports if it is the one that revokes.
+      const hasRevoked =
+        version === 'today' && stderr.includes('AccountSet tenant-acme/orders does not exist')
+      expect(code, stderr).toBe(hasRevoked ? 8 : 0)
     }
   }
 
