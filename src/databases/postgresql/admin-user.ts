@@ -59,10 +59,14 @@ interface AdminPrivileges {
   readonly isSuperuser: boolean
 }
 
+/** Since PostgreSQL 16, the creator of a role is a member of it, but cannot become it. */
+const CAN_SET_ROLE =
+  "CASE WHEN current_setting('server_version_num')::int >= 160000 THEN 'SET' ELSE 'MEMBER' END"
+
 const ADMIN_PRIVILEGES = `
   SELECT rolcreaterole OR rolsuper AS "createsRoles", pg_has_role('pg_read_all_stats', 'USAGE') AS "seesSessions",
     pg_has_role('pg_signal_backend', 'USAGE') AS "canTerminateSessions",
-    EXISTS (SELECT FROM pg_roles r WHERE r.rolsuper AND pg_has_role(r.oid, 'MEMBER')) AS "isSuperuser"
+    EXISTS (SELECT FROM pg_roles r WHERE r.rolsuper AND pg_has_role(r.oid, ${CAN_SET_ROLE})) AS "isSuperuser"
   FROM pg_roles WHERE rolname = current_user`
 
 /** Offers an alternative, because the master user of a managed service often has ADMIN on only one of these two roles. */

@@ -99,6 +99,10 @@ function testPostgresqlAdminUser({ account, asAdmin, createUser, open, problemOf
     onTestFinished(async () => void (await asAdmin('DROP ROLE indirect_middle, indirect_top')))
     const ask = () => open({ ...login, database: undefined }).converge(OWNER, [])
     expect(await ask()).toMatchObject({ adminIsSuperuser: false })
+    if (await needsAdminOption()) {
+      await asAdmin('GRANT indirect_top TO indirect_admin WITH ADMIN TRUE, INHERIT FALSE, SET FALSE')
+      expect(await ask(), 'as its creator').toMatchObject({ adminIsSuperuser: false })
+    }
     await asAdmin('GRANT indirect_middle TO indirect_admin')
     expect(await ask()).toMatchObject({ adminIsSuperuser: true })
   })
