@@ -181,7 +181,7 @@ test('the post-renderer lasts through a rotation, later upgrades and a second im
   const { deploy, finish } = await prepare('shop')
 
   const user = '{name: DB_USER, value: null, valueFrom: {secretKeyRef: {name: web-login, key: username}}}'
-  const pod = `{volumes: [{name: db, secret: {secretName: web-login}}], containers: [{name: web, env: [${user}]}]}`
+  const pod = `{containers: [{name: web, env: [${user}]}]}`
   await run(`kubectl patch deployment/web --patch 'spec: {template: {spec: ${pod}}}' ${cluster}`)
   const { text } = await run(finish, 1)
   expect(text).toContain('[live-patch:shop/deployment/web]')

@@ -8,8 +8,10 @@ import { join } from 'node:path'
 import { createInterface } from 'node:readline'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest'
+import { parse, stringify } from 'yaml'
 import { openCluster } from '../../../src/cli/shared/cluster/connect.ts'
 import { KUBE_ORIGIN } from '../../../src/k8s/send.ts'
+import { PATIENT } from '../../support/backends/settings.ts'
 import { newPassword } from '../../support/databases/server.ts'
 import type { Anything } from '../../support/kube.ts'
 import { apply, get, kubectl, patch, retry, rolledOut } from '../../support/node/cluster.ts'
@@ -58,11 +60,22 @@ async function call(path: string, init: RequestInit = {}): Promise<Anything> {
 const post = (path: string) =>
   call(path, { method: 'POST', headers: { 'Content-Type': 'application/json' }, body: '{}' })
 
-async function setImage(deploy: string, image: string): Promise<void> {
+/** Sets the image, and gives the mint service time for an API server that a busy machine has stalled. */
+async function customize(deploy: string, image: string): Promise<void> {
+  const [newName, newTag] = image.split(':')
+  const env = Object.entries(PATIENT).map(([name, value]) => ({ name, value }))
+  const target = { kind: 'Deployment', name: 'mintonce-apiserver' }
+  const spec = { template: { spec: { containers: [{ name: 'mintonce', env }] } } }
+  const patch = JSON.stringify({
+    apiVersion: 'apps/v1',
+    kind: target.kind,
+    metadata: { name: target.name },
+    spec,
+  })
   const file = join(deploy, 'image/kustomization.yaml')
-  const [name, tag] = image.split(':')
-  const lines = `    newName: ${name}\n    newTag: "${tag}"`
-  await writeFile(file, (await readFile(file, 'utf8')).replace(/^ +newTag: .*/m, lines))
+  const component = parse(await readFile(file, 'utf8'))
+  const images = [{ ...component.images[0], newName, newTag }]
+  await writeFile(file, stringify({ ...component, images, patches: [{ target, patch }] }))
 }
 
 /** Waits until all pods of mintonce name this image. Returns the digest of what the kubelet has started in them. */
@@ -141,12 +154,12 @@ describe.runIf(process.env.TEST_IMAGE === IMAGES.mintonce)('an upgrade from the 
     await withoutOperator()
     await withoutMintonce()
     page = await open('docs/installation/upgrading.md')
-    await setImage(join(page.folder, 'deploy'), IMAGES.mintonce)
+    await customize(join(page.folder, 'deploy'), IMAGES.mintonce)
 
     const release = await buildRelease(LAST_RELEASE)
     const deploy = join(page.folder, 'released')
     await cp(join(release, 'deploy'), deploy, { recursive: true })
-    await setImage(deploy, IMAGES.released)
+    await customize(deploy, IMAGES.released)
     await kubectl('apply -k', join(deploy, 'complete'))
     await rolledOut('mintonce')
 

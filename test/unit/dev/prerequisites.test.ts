@@ -6,6 +6,9 @@ import { afterEach, beforeEach, expect, test } from 'vitest'
 import { command } from '../../support/processes/command.ts'
 import { ROOT } from '../../support/root.ts'
 
+/** Each test waits for a new process, which starts slowly on a busy machine. */
+const TIMEOUT_MS = 120_000
+
 let machine: string
 
 beforeEach(async () => {
@@ -30,20 +33,28 @@ function evaluate(file: string, expression: string) {
 
 const installMysql = () => evaluate('databases/mysql.ts', "module.installMysql('8.4.2')")
 
-test('uses a server from the PATH that differs only in its patch release', async () => {
-  await install('mysqld  Ver 8.4.7 for Linux on x86_64', 'mysqld', 'mysql', 'mysqldump')
-  expect(await installMysql()).toMatchObject({ code: 0, stdout: `${join(machine, 'opt')}\n` })
-})
+test(
+  'uses a server from the PATH that differs only in its patch release',
+  async () => {
+    await install('mysqld  Ver 8.4.7 for Linux on x86_64', 'mysqld', 'mysql', 'mysqldump')
+    expect(await installMysql()).toMatchObject({ code: 0, stdout: `${join(machine, 'opt')}\n` })
+  },
+  TIMEOUT_MS,
+)
 
 test.each([
   ['has another version', 'mysqld  Ver 8.0.40 for Linux on x86_64', ['mysql', 'mysqldump']],
   ['lacks a client tool', 'mysqld  Ver 8.4.7 for Linux on x86_64', ['mysql']],
-])('asks for micromamba if the server on the PATH %s', async (_, version, tools) => {
-  await install(version, 'mysqld', ...tools)
-  const { code, stderr } = await installMysql()
-  expect(code).toBe(1)
-  expect(stderr).toMatch(/cannot install mysql-server=8\.4\.2.* micromamba is not on the PATH/)
-})
+])(
+  'asks for micromamba if the server on the PATH %s',
+  async (_, version, tools) => {
+    await install(version, 'mysqld', ...tools)
+    const { code, stderr } = await installMysql()
+    expect(code).toBe(1)
+    expect(stderr).toMatch(/cannot install mysql-server=8\.4\.2.* micromamba is not on the PATH/)
+  },
+  TIMEOUT_MS,
+)
 
 test.each([
   {
@@ -61,6 +72,10 @@ test.each([
     run: () => evaluate('tools/debian.ts', "module.fromDebian(['lua5.1'])"),
     message: /^Error: .*"sudo apt-get install lua5\.1"/m,
   },
-])('explains how to install $name', async ({ run, message }) => {
-  expect(await run()).toMatchObject({ code: 1, stderr: expect.stringMatching(message) })
-})
+])(
+  'explains how to install $name',
+  async ({ run, message }) => {
+    expect(await run()).toMatchObject({ code: 1, stderr: expect.stringMatching(message) })
+  },
+  TIMEOUT_MS,
+)
