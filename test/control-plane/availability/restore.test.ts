@@ -187,6 +187,8 @@ test.concurrent.for(SHAPES)(
 
     await restore()
     await vi.waitFor(() => Promise.all(people.map(shop.logIn)), SOON)
+    // Until the controller has seen the restore, the Login still reports its last delivery.
+    await vi.waitFor(async () => shop.logIn(await shop.readUri()), SOON)
     await expectRecovery(shop, [before])
     await shop.becomesHealthy()
     expect(await shop.listWarnings()).not.toContain('StalePassword')
