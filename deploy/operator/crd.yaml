@@ -281,7 +281,8 @@ spec:
                     clientTLS:
                       description: >-
                         The TLS settings for clients. Logins, `kubectl mint` and the web UI pass the mode and the CA to clients.
-                        If this field is not set, each client uses its own default. See docs/databases/tls-for-clients.md.
+                        Defaults to the mode and the CA of `spec.server.tls`, unless `clientHost` is a loopback address or the users
+                        already have passwords without TLS. See docs/databases/tls-for-clients.md.
                       type: object
                       required: [mode]
                       x-kubernetes-validations:
@@ -289,10 +290,12 @@ spec:
                           message: caSecret needs the mode verify-full or verify-ca. The other modes do not check the certificate
                       properties:
                         mode:
-                          description: The TLS mode for clients. The values have the same meaning as in `spec.server.tls.mode`.
+                          description: >-
+                            The TLS mode for clients. With `unspecified`, URIs have no TLS option, and each client uses its own
+                            default, which is often plaintext. The other values have the same meaning as in `spec.server.tls.mode`.
                           type: string
                           maxLength: 16
-                          enum: [verify-full, verify-ca, require, disable]
+                          enum: [verify-full, verify-ca, require, disable, unspecified]
                         caSecret:
                           description: >-
                             The name of a Secret in the same namespace that contains the CA certificate for clients in the key
@@ -873,6 +876,17 @@ spec:
                     `SUPER` or `ALL PRIVILEGES` on `*.*`.
                     The master user of a managed service is not a superuser. Absent until the operator has been able to use the server, and
                     unchanged while it cannot. See docs/databases/admin-user.md.
+                  type: boolean
+                inheritedClientTLS:
+                  description: >-
+                    The TLS mode that clients inherit from `spec.server.tls`. Absent if `spec.server.clientTLS` is set, or if
+                    they inherit nothing.
+                  type: string
+                  enum: [verify-full, verify-ca, require, disable]
+                needsClientTLS:
+                  description: >-
+                    True if clients do not inherit TLS because the users already had passwords without it. Set
+                    `spec.server.clientTLS`. See docs/databases/tls-for-clients.md.
                   type: boolean
                 conditions:
                   description: The overall state of the AccountSet.

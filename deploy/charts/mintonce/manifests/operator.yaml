@@ -281,8 +281,10 @@ spec:
                     type: string
                   clientTLS:
                     description: The TLS settings for clients. Logins, `kubectl mint`
-                      and the web UI pass the mode and the CA to clients. If this
-                      field is not set, each client uses its own default. See docs/databases/tls-for-clients.md.
+                      and the web UI pass the mode and the CA to clients. Defaults
+                      to the mode and the CA of `spec.server.tls`, unless `clientHost`
+                      is a loopback address or the users already have passwords without
+                      TLS. See docs/databases/tls-for-clients.md.
                     properties:
                       caSecret:
                         description: The name of a Secret in the same namespace that
@@ -293,13 +295,16 @@ spec:
                         pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
                         type: string
                       mode:
-                        description: The TLS mode for clients. The values have the
-                          same meaning as in `spec.server.tls.mode`.
+                        description: The TLS mode for clients. With `unspecified`,
+                          URIs have no TLS option, and each client uses its own default,
+                          which is often plaintext. The other values have the same
+                          meaning as in `spec.server.tls.mode`.
                         enum:
                         - verify-full
                         - verify-ca
                         - require
                         - disable
+                        - unspecified
                         maxLength: 16
                         type: string
                     required:
@@ -686,6 +691,20 @@ spec:
                 x-kubernetes-list-map-keys:
                 - type
                 x-kubernetes-list-type: map
+              inheritedClientTLS:
+                description: The TLS mode that clients inherit from `spec.server.tls`.
+                  Absent if `spec.server.clientTLS` is set, or if they inherit nothing.
+                enum:
+                - verify-full
+                - verify-ca
+                - require
+                - disable
+                type: string
+              needsClientTLS:
+                description: True if clients do not inherit TLS because the users
+                  already had passwords without it. Set `spec.server.clientTLS`. See
+                  docs/databases/tls-for-clients.md.
+                type: boolean
               observedGeneration:
                 description: The `metadata.generation` that this status describes,
                   or -1 if the operator has not yet reconciled the AccountSet.

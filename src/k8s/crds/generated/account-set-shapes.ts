@@ -181,5 +181,7 @@ export const ACCOUNT_SET_STATUS = {
   poolerAuth: POOLER_AUTH_STATUS,
   replicas: REPLICAS_STATUS,
   adminIsSuperuser: Boolean,
+  inheritedClientTLS: String,
+  needsClientTLS: Boolean,
   conditions: [ACCOUNT_SET_CONDITION],
 }

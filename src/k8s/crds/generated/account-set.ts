@@ -147,14 +147,16 @@ export interface ServerSpec {
   }
   /**
    * The TLS settings for clients. Logins, `kubectl mint` and the web UI pass the mode and the CA to
-   * clients. If this field is not set, each client uses its own default. See
-   * docs/databases/tls-for-clients.md.
+   * clients. Defaults to the mode and the CA of `spec.server.tls`, unless `clientHost` is a loopback
+   * address or the users already have passwords without TLS. See docs/databases/tls-for-clients.md.
    */
   readonly clientTLS?: {
     /**
-     * The TLS mode for clients. The values have the same meaning as in `spec.server.tls.mode`.
+     * The TLS mode for clients. With `unspecified`, URIs have no TLS option, and each client uses its own
+     * default, which is often plaintext. The other values have the same meaning as in
+     * `spec.server.tls.mode`.
      */
-    readonly mode: 'verify-full' | 'verify-ca' | 'require' | 'disable'
+    readonly mode: 'verify-full' | 'verify-ca' | 'require' | 'disable' | 'unspecified'
     /**
      * The name of a Secret in the same namespace that contains the CA certificate for clients in the key
      * `ca.crt`, such as the CA of a pooler. Defaults to the CA that the operator uses. Requires the mode
@@ -334,6 +336,16 @@ export interface AccountSetStatus {
    * cannot. See docs/databases/admin-user.md.
    */
   readonly adminIsSuperuser?: boolean
+  /**
+   * The TLS mode that clients inherit from `spec.server.tls`. Absent if `spec.server.clientTLS` is set,
+   * or if they inherit nothing.
+   */
+  readonly inheritedClientTLS?: 'verify-full' | 'verify-ca' | 'require' | 'disable'
+  /**
+   * True if clients do not inherit TLS because the users already had passwords without it. Set
+   * `spec.server.clientTLS`. See docs/databases/tls-for-clients.md.
+   */
+  readonly needsClientTLS?: boolean
   /**
    * The overall state of the AccountSet.
    */
