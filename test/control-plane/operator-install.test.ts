@@ -481,7 +481,8 @@ describe('the chart', () => {
 
   async function render(values: object): Promise<Anything> {
     const args = 'template mintonce-chart.tgz -n mintonce --kubeconfig /dev/null -f -'.split(' ')
-    return operatorIn(await succeed('helm', args, { cwd: plane.folder, stdin: JSON.stringify(values) }))
+    const stdin = JSON.stringify({ rbac: { allNamespaces: true }, ...values })
+    return operatorIn(await succeed('helm', args, { cwd: plane.folder, stdin }))
   }
 
   test('has no operator by default', async () => {
@@ -544,7 +545,7 @@ describe('the chart', () => {
 
   test.each([
     [{ allNamespaces: false }, 'rbac.allNamespaces=false needs operator.namespaces'],
-    [{ engines: false }, 'operator.enabled needs rbac.engines=true'],
+    [{ allNamespaces: true, engines: false }, 'operator.enabled needs rbac.engines=true'],
   ])('rejects the operator with rbac: %j', (rbac, message) =>
     expect(render({ rbac, operator: { enabled: true } })).rejects.toThrow(message),
   )
