@@ -281,8 +281,8 @@ spec:
                     clientTLS:
                       description: >-
                         The TLS settings for clients. Logins, `kubectl mint` and the web UI pass the mode and the CA to clients.
-                        Defaults to the mode and the CA of `spec.server.tls`, unless `clientHost` is a loopback address or the users
-                        already have passwords without TLS. See docs/databases/tls-for-clients.md.
+                        Defaults to the mode and the CA of `spec.server.tls`, unless that mode is `disable`, `clientHost` is a loopback
+                        address, or the users already have passwords without TLS. See docs/databases/tls-for-clients.md.
                       type: object
                       required: [mode]
                       x-kubernetes-validations:
@@ -585,6 +585,12 @@ spec:
                           shows this field. The `warnings` of the first user have the complete fix. See
                           docs/applications/rotation-problems.md#unequal-users.
                         type: string
+                      exclusiveAccess:
+                        description: >-
+                          The grants, roles, policies and `pg_hba.conf` rules that this user has and the other user of the entry
+                          lacks. While it is present, a Login does not start a scheduled rotation away from this user. The
+                          Credential also shows this field. See `unequalUsers` for the fix.
+                        type: string
                       blockingCode:
                         description: >-
                           On MariaDB, an event or a procedure of a Login's user that would block the revocation of its password.
@@ -870,6 +876,12 @@ spec:
                     unreachable:
                       description: Why the operator cannot use one of the listed replicas, and what to do.
                       type: string
+                adminUserId:
+                  description: >-
+                    An opaque ID of the running server and the admin user. AccountSets with the same ID share an admin user, which
+                    `mintonce rotate-admin` checks. It changes when the server restarts, and is absent while the operator cannot use
+                    the server.
+                  type: string
                 adminIsSuperuser:
                   description: >-
                     Whether the admin user is a superuser or, on PostgreSQL, a member of one. On MySQL and MariaDB, this means that it has
@@ -882,7 +894,7 @@ spec:
                     The TLS mode that clients inherit from `spec.server.tls`. Absent if `spec.server.clientTLS` is set, or if
                     they inherit nothing.
                   type: string
-                  enum: [verify-full, verify-ca, require, disable]
+                  enum: [verify-full, verify-ca, require]
                 needsClientTLS:
                   description: >-
                     True if clients do not inherit TLS because the users already had passwords without it. Set

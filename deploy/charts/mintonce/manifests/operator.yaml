@@ -282,9 +282,9 @@ spec:
                   clientTLS:
                     description: The TLS settings for clients. Logins, `kubectl mint`
                       and the web UI pass the mode and the CA to clients. Defaults
-                      to the mode and the CA of `spec.server.tls`, unless `clientHost`
-                      is a loopback address or the users already have passwords without
-                      TLS. See docs/databases/tls-for-clients.md.
+                      to the mode and the CA of `spec.server.tls`, unless that mode
+                      is `disable`, `clientHost` is a loopback address, or the users
+                      already have passwords without TLS. See docs/databases/tls-for-clients.md.
                     properties:
                       caSecret:
                         description: The name of a Secret in the same namespace that
@@ -643,6 +643,12 @@ spec:
                   is not a superuser. Absent until the operator has been able to use
                   the server, and unchanged while it cannot. See docs/databases/admin-user.md.
                 type: boolean
+              adminUserId:
+                description: An opaque ID of the running server and the admin user.
+                  AccountSets with the same ID share an admin user, which `mintonce
+                  rotate-admin` checks. It changes when the server restarts, and is
+                  absent while the operator cannot use the server.
+                type: string
               conditions:
                 description: The overall state of the AccountSet.
                 items:
@@ -698,7 +704,6 @@ spec:
                 - verify-full
                 - verify-ca
                 - require
-                - disable
                 type: string
               needsClientTLS:
                 description: True if clients do not inherit TLS because the users
@@ -1002,6 +1007,13 @@ spec:
                       type: string
                     credential:
                       description: The name of the Credential for this user.
+                      type: string
+                    exclusiveAccess:
+                      description: The grants, roles, policies and `pg_hba.conf` rules
+                        that this user has and the other user of the entry lacks.
+                        While it is present, a Login does not start a scheduled rotation
+                        away from this user. The Credential also shows this field.
+                        See `unequalUsers` for the fix.
                       type: string
                     hasOtherPassword:
                       description: True if the user can log in with a password that

@@ -147,8 +147,9 @@ export interface ServerSpec {
   }
   /**
    * The TLS settings for clients. Logins, `kubectl mint` and the web UI pass the mode and the CA to
-   * clients. Defaults to the mode and the CA of `spec.server.tls`, unless `clientHost` is a loopback
-   * address or the users already have passwords without TLS. See docs/databases/tls-for-clients.md.
+   * clients. Defaults to the mode and the CA of `spec.server.tls`, unless that mode is `disable`,
+   * `clientHost` is a loopback address, or the users already have passwords without TLS. See
+   * docs/databases/tls-for-clients.md.
    */
   readonly clientTLS?: {
     /**
@@ -330,6 +331,12 @@ export interface AccountSetStatus {
   readonly poolerAuth?: PoolerAuthStatus
   readonly replicas?: ReplicasStatus
   /**
+   * An opaque ID of the running server and the admin user. AccountSets with the same ID share an admin
+   * user, which `mintonce rotate-admin` checks. It changes when the server restarts, and is absent while
+   * the operator cannot use the server.
+   */
+  readonly adminUserId?: string
+  /**
    * Whether the admin user is a superuser or, on PostgreSQL, a member of one. On MySQL and MariaDB, this
    * means that it has `SUPER` or `ALL PRIVILEGES` on `*.*`. The master user of a managed service is not
    * a superuser. Absent until the operator has been able to use the server, and unchanged while it
@@ -340,7 +347,7 @@ export interface AccountSetStatus {
    * The TLS mode that clients inherit from `spec.server.tls`. Absent if `spec.server.clientTLS` is set,
    * or if they inherit nothing.
    */
-  readonly inheritedClientTLS?: 'verify-full' | 'verify-ca' | 'require' | 'disable'
+  readonly inheritedClientTLS?: 'verify-full' | 'verify-ca' | 'require'
   /**
    * True if clients do not inherit TLS because the users already had passwords without it. Set
    * `spec.server.clientTLS`. See docs/databases/tls-for-clients.md.
@@ -392,6 +399,12 @@ export interface UserStatus {
    * docs/applications/rotation-problems.md#unequal-users.
    */
   readonly unequalUsers?: string
+  /**
+   * The grants, roles, policies and `pg_hba.conf` rules that this user has and the other user of the
+   * entry lacks. While it is present, a Login does not start a scheduled rotation away from this user.
+   * The Credential also shows this field. See `unequalUsers` for the fix.
+   */
+  readonly exclusiveAccess?: string
   /**
    * On MariaDB, an event or a procedure of a Login's user that would block the revocation of its
    * password. The Credential also shows this field. See `warnings` for the fix.
