@@ -33,6 +33,11 @@ export interface Endpoint extends HostAndPort {
    * the reconciliation against its concurrency limit, so that a slow server does not delay the others.
    */
   readonly onQueued?: (() => void) | undefined
+  /**
+   * Whether the AccountSet has no reason to retry a password that the server rejected at this time (`performance.now`).
+   * The connection pool then waits longer after each rejection.
+   */
+  readonly isQuietSince?: ((rejectedAt: number) => boolean) | undefined
   /** The application's database. */
   readonly database?: string | undefined
   readonly additionalDatabases?: readonly string[] | undefined

@@ -11,6 +11,7 @@ export interface RotateAdminCommand {
   readonly namespace: string | undefined
   readonly name: string
   readonly allowSuperuser: boolean
+  readonly isForced: boolean
   readonly usesTunnel: boolean
 }
 
@@ -33,6 +34,7 @@ export function declareRotateAdmin(program: Parser, onParsed: OnParsed<RotateAdm
       '--allow-superuser',
       "rotate even if the admin user is a superuser or a cloud provider's master user",
     )
+    .option('--force', 'rotate even if another AccountSet has the same admin user in another Secret')
     .option('--no-tunnel', 'connect to the server directly, for example from a pod or over a VPN')
     .action((name, flags) =>
       onParsed({
@@ -41,6 +43,7 @@ export function declareRotateAdmin(program: Parser, onParsed: OnParsed<RotateAdm
         namespace: flags.namespace,
         name,
         allowSuperuser: flags.allowSuperuser ?? false,
+        isForced: flags.force ?? false,
         usesTunnel: flags.tunnel,
       }),
     )

@@ -67,12 +67,14 @@ export function createCredentials(pool: Pool, endpoint: Endpoint, host: HostAndP
 
   /**
    * Throws the last error of a rejected password without trying it again, if the admin Secret has another password that has
-   * not failed. The more promising password then does not wait for a slow rejection.
+   * not failed. The more promising password then does not wait for a slow rejection. It also throws during a back-off, in
+   * which the reconciliations go on, so that they notice a new Secret or a revocation.
    */
   function skipIfKnownToFail(candidate: Endpoint): void {
     const error = errorOf(candidate)
-    if (isRejectedLogin(error) && !listLatest().every((password) => errorOf({ ...candidate, password })))
-      throw error
+    if (!isRejectedLogin(error)) return
+    const hasOtherPassword = !listLatest().every((password) => errorOf({ ...candidate, password }))
+    if (hasOtherPassword || pool.logins.isBackingOff(toLogin(candidate), endpoint.isQuietSince)) throw error
   }
 
   function recordProof({ identity }: PooledClient): void {

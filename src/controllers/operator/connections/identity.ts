@@ -1,6 +1,7 @@
 /** Decides which AccountSets may use the same client. */
 import { hash } from 'node:crypto'
 import { isDeepStrictEqual } from 'node:util'
+import type { AdminClient } from '../../../databases/connection.ts'
 import type { Endpoint, HostAndPort } from '../../../databases/endpoint.ts'
 import { listPasswords } from '../../../databases/passwords.ts'
 
@@ -29,5 +30,9 @@ export function createIdentities(endpoint: Endpoint, { host, port, address }: Ho
 
 export const digestCredentials = ({ username, password, tls }: Endpoint): string =>
   digest([username, password, tls.key])
+
+/** The value of `status.adminUserId`. It is the same under every hostname of the server, and involves no secret. */
+export const identifyAdminUser = ({ instanceId }: AdminClient, { engine, username }: Endpoint): string =>
+  digest([engine, instanceId, username]).slice(0, 16)
 
 const digest = (values: readonly unknown[]): string => hash('sha256', JSON.stringify(values))

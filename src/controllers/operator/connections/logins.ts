@@ -5,6 +5,7 @@
 
 import { backOff } from '../../../core/back-off.ts'
 import type { AdminClient } from '../../../databases/connection.ts'
+import type { Endpoint } from '../../../databases/endpoint.ts'
 import { isTimeout, WrongPassword } from '../../../databases/errors.ts'
 import { isRejectedLogin, WRONG_PASSWORD_PAUSE_MS } from '../../../databases/passwords.ts'
 import type { SharedHost } from './hosts.ts'
@@ -12,6 +13,8 @@ import type { SharedHost } from './hosts.ts'
 /** How many logins with untried or failing credentials may run at once on one server. */
 const MAX_UNPROVEN_LOGINS = 2
 const LONGEST_PAUSE_MS = 10_000
+/** The pauses after a wrong password, for an AccountSet that has nothing pending. */
+const QUIET_PAUSE_MS = { first: WRONG_PASSWORD_PAUSE_MS, longest: 10 * 60_000 }
 /** How long an unused history is kept. Each new admin token adds one, and credentials in use log in far more often. */
 const KEEP_HISTORY_MS = 60 * 60_000
 
@@ -38,6 +41,7 @@ interface History {
   readonly standing: Standing
   readonly failures: number
   readonly error?: unknown
+  readonly failedAt?: number
   /** The earliest time for the next attempt. */
   readonly notBefore: number
 }
@@ -56,6 +60,15 @@ export class Logins {
   historyOf({ key, wasRejected }: Pick<LoginRequest, 'key' | 'wasRejected'>): History {
     const standing = wasRejected ? 'failing' : 'untried'
     return this.#histories.get(key) ?? { standing, failures: 0, notBefore: 0 }
+  }
+
+  /** Whether a wrong password should not be retried yet. `isQuietSince` is described in `Endpoint`. */
+  isBackingOff(login: LoginRequest, isQuietSince: Endpoint['isQuietSince']): boolean {
+    const { error, failures, failedAt = 0 } = this.historyOf(login)
+    if (!(error instanceof WrongPassword)) return false
+    return (
+      isQuietSince?.(failedAt) === true && performance.now() < failedAt + backOff(QUIET_PAUSE_MS, failures)
+    )
   }
 
   isRunning({ key }: LoginRequest): boolean {
@@ -104,7 +117,7 @@ export class Logins {
   #recordFailure(login: LoginRequest, error: unknown, startedAt: number): void {
     const [now, failures] = [performance.now(), this.historyOf(login).failures + 1]
     const pauseMs = pauseAfter(error, failures, now - startedAt)
-    this.#record(login, { standing: 'failing', failures, error, notBefore: now + pauseMs })
+    this.#record(login, { standing: 'failing', failures, error, failedAt: now, notBefore: now + pauseMs })
   }
 
   #record({ key }: LoginRequest, history: History): void {

@@ -46,7 +46,10 @@ function canLogIn({ credential, password }: AccountSecret, lastStatus: StatusByC
 }
 
 /** Whether somebody may be waiting for the status to report that this account's password was applied or revoked. */
-export function isAwaited({ is, credential, secret }: Served, lastStatus: StatusByCredential): boolean {
+export function isAwaited(
+  { is, credential, secret }: Pick<Served, 'is' | 'credential' | 'secret'>,
+  lastStatus: StatusByCredential,
+): boolean {
   if (is === 'removed' && !isInUse(secret, lastStatus)) return true
   const before = lastStatus.get(credential)
   const isReported = before?.secretVersion === secret.version && before.state !== 'Pending'
