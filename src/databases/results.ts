@@ -106,6 +106,7 @@ export interface Converged {
   readonly usersAwaitingDatabase?: readonly string[] | undefined
   /** Absent without `poolerAuth`. */
   readonly poolerAuth?: PoolerAuthStatus | undefined
+  readonly adminUserId?: string | undefined
   /** Absent if the operator can terminate sessions on every replica. */
   readonly replicas?: ReplicasStatus | undefined
   readonly adminIsSuperuser?: boolean | undefined

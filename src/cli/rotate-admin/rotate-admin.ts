@@ -29,12 +29,14 @@ import { waitForReplicas } from './replicas.ts'
 import { type Candidate, readNext, withNext, withNextPromoted } from './secret.ts'
 import type { Session } from './servers/session.ts'
 import type { RotateAdminServices } from './services.ts'
+import { requireUnsharedUser } from './shared-user.ts'
 import { findTarget, logIn, type Target } from './target.ts'
 
 export interface RotateAdminOptions {
   readonly namespace: string
   readonly name: string
   readonly allowSuperuser: boolean
+  readonly isForced?: boolean
 }
 
 /** How long to wait for the lock: long enough for the server to disconnect a run that has stalled. */
@@ -48,6 +50,7 @@ export async function rotateAdmin(
 ): Promise<number> {
   try {
     const target = await findTarget(services.cluster, options.namespace, options.name)
+    if (!options.isForced) requireUnsharedUser(target.set, target.neighbors)
     await services.withRoute(target.endpoint, target.set.spec.server, (host) =>
       lockAndRotate(services, target, host, options),
     )
@@ -156,9 +159,9 @@ async function rotate(services: RotateAdminServices, target: Target, locked: Loc
   services.printError(
     `warning: any other copy of this password is now out of date, including backups of ${secretName}`,
   )
-  for (const name of target.neighbors)
+  for (const { metadata } of target.neighbors)
     services.printError(
-      `warning: AccountSet ${name} uses the same server with another Secret. If it has the same admin user, it is now locked out: set its spec.server.adminSecret to ${server.adminSecret}`,
+      `warning: AccountSet ${metadata.name} uses the same server with another Secret. If it has the same admin user, it is now locked out: set its spec.server.adminSecret to ${server.adminSecret}`,
     )
 }
 

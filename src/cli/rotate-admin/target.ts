@@ -10,13 +10,14 @@ import type { AdminCluster } from './cluster.ts'
 import { RotationError } from './error.ts'
 import { type Candidate, listCandidates } from './secret.ts'
 import type { OpenSession, Session } from './servers/session.ts'
+import { sharesAdminUser } from './shared-user.ts'
 
 export interface Target {
   readonly set: AccountSet
   /** The AccountSets that name the same admin Secret, including `set`. */
   readonly readers: readonly AccountSet[]
-  /** The names of the AccountSets with the same host and another Secret, which this command may be unable to read. */
-  readonly neighbors: readonly string[]
+  /** The AccountSets that may have the same admin user in another Secret, which this command may be unable to read. */
+  readonly neighbors: readonly AccountSet[]
   /** The connection details of the server, without passwords. */
   readonly endpoint: Endpoint
   /** Returns the current admin Secret. Rejects if it now describes another server or user. */
@@ -64,8 +65,8 @@ export async function findTarget(cluster: AdminCluster, namespace: string, name:
   }
   const readers = sets.filter(({ spec }) => spec.server.adminSecret === server.adminSecret)
   const neighbors = sets
-    .filter((other) => !readers.includes(other) && mayShareUser(other.spec.server, server, endpoint))
-    .map(({ metadata }) => metadata.name)
+    .filter((other) => !readers.includes(other))
+    .filter((other) => sharesAdminUser(set, other) || mayShareUser(other.spec.server, server, endpoint))
   return { set, readers, neighbors, endpoint, readSecret }
 }
 

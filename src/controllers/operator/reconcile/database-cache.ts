@@ -90,6 +90,7 @@ export type DatabaseCache = ReturnType<typeof createDatabaseCache>
 export function createDatabaseCache({ cluster, openDatabase, now, resyncMs }: OperatorServices) {
   let open: Open | undefined
   let hasOpened = false
+  let adminSecretVersion: string | undefined
 
   /**
    * Returns the source from which the database gets its admin passwords. After a rejected login, `refresh` finds a
@@ -116,6 +117,7 @@ export function createDatabaseCache({ cluster, openDatabase, now, resyncMs }: Op
     const { metadata, spec } = set
     const readAt = now()
     const { admin, ca, given, passwords } = await readSecrets(cluster, set)
+    adminSecretVersion = admin.metadata.resourceVersion
     const resolved =
       open && isDeepStrictEqual(given, open.given)
         ? open
@@ -179,5 +181,10 @@ export function createDatabaseCache({ cluster, openDatabase, now, resyncMs }: Op
     }
   }
 
-  return { reach, close, passwordTime: () => open?.passwordTime }
+  return {
+    reach,
+    close,
+    passwordTime: () => open?.passwordTime,
+    adminSecretVersion: () => adminSecretVersion,
+  }
 }

@@ -216,6 +216,7 @@ function collectFindings(
     strayUsers,
     keptAddress,
     removed,
+    adminUserId: converged?.adminUserId,
     repairs: listRepairs(set, repairLog, now),
     otherUsers: converged?.otherUsers ?? set.status?.otherUsers,
     poolerAuth: set.spec.server.poolerAuth && (converged ?? set.status)?.poolerAuth,

@@ -146,6 +146,7 @@ export interface Found {
   readonly teams?: readonly TeamStatus[]
   readonly strayUsers?: readonly StrayUser[]
   readonly removed?: Removals | undefined
+  readonly adminUserId?: string | undefined
   readonly otherUsers?: OtherUsers | undefined
   readonly repairs?: readonly RepairedUser[]
   readonly poolerAuth?: PoolerAuthStatus | undefined
@@ -190,6 +191,7 @@ export function nextStatus(
     ...(teams.length > 0 && { teams }),
     ...(strayUsers.length > 0 && { strayUsers }),
     ...(removed && { removed }),
+    ...(found.adminUserId && { adminUserId: found.adminUserId }),
     ...(otherUsers && { otherUsers }),
     ...(repairs.length > 0 && { repairs }),
     ...(poolerAuth && { poolerAuth: tidyPoolerAuth(poolerAuth) }),
@@ -212,7 +214,14 @@ const tidyReplicas = ({ unreachable, ...replicas }: ReplicasStatus): ReplicasSta
 /** The fields that the rows of `status.users` and `status.teams` have in common. */
 export type Row = Pick<
   UserStatus,
-  'credential' | 'state' | 'message' | 'warnings' | 'missingRights' | 'unequalUsers' | 'blockingCode'
+  | 'credential'
+  | 'state'
+  | 'message'
+  | 'warnings'
+  | 'missingRights'
+  | 'unequalUsers'
+  | 'exclusiveAccess'
+  | 'blockingCode'
 >
 
 /**
@@ -278,6 +287,7 @@ const tidyRow = <T extends Row>({
   warnings = [],
   missingRights,
   unequalUsers,
+  exclusiveAccess,
   blockingCode,
   ...row
 }: T) => ({
@@ -286,5 +296,6 @@ const tidyRow = <T extends Row>({
   ...(warnings.length > 0 && { warnings: warnings.map(tidy) }),
   ...(missingRights && { missingRights: tidy(missingRights) }),
   ...(unequalUsers && { unequalUsers: tidy(unequalUsers) }),
+  ...(exclusiveAccess && { exclusiveAccess: tidy(exclusiveAccess) }),
   ...(blockingCode && { blockingCode: tidy(blockingCode) }),
 })
