@@ -606,6 +606,11 @@ spec:
                           True if the password is not applied because the account was revoked after it was minted. See
                           docs/operations/backup-and-restore.md#revoked-passwords.
                         type: boolean
+                      hasRetiredPassword:
+                        description: >-
+                          True if a rotation had retired the password, and a restore has brought it back. The password works, and
+                          its Login rotates once. The Credential also shows this field.
+                        type: boolean
                       staysLocked:
                         description: >-
                           True if an unfinished revocation keeps the user locked, so that none of its passwords works. The

@@ -39,6 +39,7 @@ export type AccountResult = Partial<
     | 'warnings'
     | 'hasOtherPassword'
     | 'hasStalePassword'
+    | 'hasRetiredPassword'
     | 'afterRevoke'
   >
 >

@@ -1020,6 +1020,11 @@ spec:
                         the account Secret does not have, for example after `adopt`.
                         Present only if no password has been minted yet, or with `hasStalePassword`.
                       type: boolean
+                    hasRetiredPassword:
+                      description: True if a rotation had retired the password, and
+                        a restore has brought it back. The password works, and its
+                        Login rotates once. The Credential also shows this field.
+                      type: boolean
                     hasStalePassword:
                       description: True if the password is not applied because the
                         account was revoked after it was minted. See docs/operations/backup-and-restore.md#revoked-passwords.

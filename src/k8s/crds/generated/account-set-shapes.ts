@@ -84,6 +84,7 @@ export const USER_STATUS = {
   blockingCode: String,
   hasOtherPassword: Boolean,
   hasStalePassword: Boolean,
+  hasRetiredPassword: Boolean,
   staysLocked: Boolean,
   keepsSessions: Boolean,
   uncheckedReplicas: [String],

@@ -421,6 +421,11 @@ export interface UserStatus {
    */
   readonly hasStalePassword?: true
   /**
+   * True if a rotation had retired the password, and a restore has brought it back. The password works,
+   * and its Login rotates once. The Credential also shows this field.
+   */
+  readonly hasRetiredPassword?: boolean
+  /**
    * True if an unfinished revocation keeps the user locked, so that none of its passwords works. The
    * Credential also shows this field. See `message` for the cause.
    */
