@@ -12,6 +12,7 @@ import type { World } from './operator-world.ts'
 
 export interface RunOptions {
   readonly allowSuperuser?: boolean
+  readonly isForced?: boolean
   /** Replaces calls to the Kubernetes API. */
   readonly cluster?: Partial<RotateAdminServices['cluster']>
   /** More AccountSets in the namespace. */
@@ -29,7 +30,7 @@ export const readAdminSecret = (world: World): Readonly<Record<string, string | 
   )
 
 export function startRotation(world: World, openSession: OpenSession, options: RunOptions = {}) {
-  const { allowSuperuser = false, neighbors = [], onStep, pauseMs = 0 } = options
+  const { allowSuperuser = false, isForced = false, neighbors = [], onStep, pauseMs = 0 } = options
   const lines: string[] = []
   const sessions: Session[] = []
   const secrets = new Set<string>()
@@ -89,7 +90,7 @@ export function startRotation(world: World, openSession: OpenSession, options: R
   onTestFinished(disconnect)
 
   const { namespace, name } = world.set().metadata
-  const finished = rotateAdmin(services, { namespace, name, allowSuperuser }).then((code) => {
+  const finished = rotateAdmin(services, { namespace, name, allowSuperuser, isForced }).then((code) => {
     expect([...secrets].filter((secret) => output().includes(secret))).toEqual([])
     return { code, output: output() }
   })
