@@ -1,5 +1,6 @@
 /** The changes that the operator can make to a user. */
 
+import type { TlsRequirement } from './desired-user.ts'
 import type { OwnershipMarker } from './ownership-marker.ts'
 import type { Privilege } from './privilege.ts'
 import type { Setting } from './setting.ts'
@@ -7,7 +8,7 @@ import type { Setting } from './setting.ts'
 /** One change of a user. A step with a `marker` stores that too. */
 export type Change =
   /** Creates the user, locked and without a usable password. */
-  | { readonly do: 'create'; readonly marker: OwnershipMarker }
+  | { readonly do: 'create'; readonly marker: OwnershipMarker; readonly tlsRequirement?: TlsRequirement }
   /**
    * Locks the user with a minimal statement that no password policy can reject. Applies to every host, or only to '%'
    * with `sparesOtherHosts`.
@@ -17,6 +18,8 @@ export type Change =
   | { readonly do: 'removePassword'; readonly marker: OwnershipMarker }
   /** Exempts the user from the server's default password lifetime. */
   | { readonly do: 'removeLifetime' }
+  /** MySQL and MariaDB: removes REQUIRE SSL. */
+  | { readonly do: 'allowPlaintext' }
   | { readonly do: 'writeMarker'; readonly marker: OwnershipMarker }
   | {
       readonly do: 'grant' | 'revokePrivileges'

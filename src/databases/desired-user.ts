@@ -98,6 +98,21 @@ export interface LevelPrivileges extends Pick<PrivilegeSpec, 'role' | 'memberOf'
   readonly withheldRoles?: readonly string[]
 }
 
+/** MySQL and MariaDB: how to decide whether a new user rejects plaintext connections. */
+export interface TlsRequirement {
+  /** The users whose decision it copies, in order of preference, because the same application uses them. */
+  readonly like: readonly string[]
+  /** The decision if the AccountSet has had none of those users. */
+  readonly byDefault: boolean
+}
+
+export interface DesiredTls {
+  /** The clients inherit the operator's TLS mode. */
+  readonly isInherited: boolean
+  /** Absent if the clients are not told to use TLS. */
+  readonly requirement?: TlsRequirement
+}
+
 /** The state that one database user should have, according to the AccountSet and the account Secrets. */
 export interface DesiredUser extends PrivilegeSpec, LevelPrivileges, Pick<AccountSpec, 'adopt'> {
   readonly username: string
@@ -120,6 +135,8 @@ export interface DesiredUser extends PrivilegeSpec, LevelPrivileges, Pick<Accoun
   readonly rotates?: 'oneUser' | 'twoUsers' | undefined
   /** The other user of its entry, if that has two. */
   readonly partner?: string
+  /** If this is absent, the user's TLS settings stay as they are. */
+  readonly tls?: DesiredTls
   /** Whether the result should include a summary of the user's sessions. */
   readonly countsSessions: boolean
   /** The `versionOf` that is known to have been applied for the current spec, usually from the status. */

@@ -75,6 +75,8 @@ export interface FoundUser {
   readonly whyUnretainable?: string | undefined
   /** MySQL and MariaDB: its password has expired or, on MySQL, the user lacks PASSWORD REQUIRE CURRENT. */
   readonly lacksPasswordSettings?: boolean | undefined
+  /** MySQL and MariaDB: the user has REQUIRE SSL, and no stricter requirement such as X509. */
+  readonly requiresOnlyTls?: boolean | undefined
   /** The user's authentication plugin, if minting would replace it. */
   readonly otherPlugin?: string | undefined
   /** The server's default password lifetime would expire the user's password. */

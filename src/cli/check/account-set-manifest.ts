@@ -1,6 +1,6 @@
 /** Reads the manifest of an AccountSet, and finds the problems that it has by itself. */
 
-import { checksCertificate } from '../../core/client-tls.ts'
+import { checksCertificate, type TlsMode } from '../../core/client-tls.ts'
 import { collect, type Finding, finding, type Maybe } from '../../core/finding.ts'
 import { type Json, textAt } from '../../core/json.ts'
 import { read, type Shaped } from '../../core/shape.ts'
@@ -8,6 +8,7 @@ import { teamCredential } from '../../credentials/team/names.ts'
 import { findPrivilegeProblem, SERVERS, type ServerKind } from '../../databases/index.ts'
 import type { Sentence } from '../../engines/engine.ts'
 import { listCredentials } from '../../k8s/crds/account-set.ts'
+import { clientTlsMode } from '../../k8s/crds/client-tls.ts'
 import { ACCOUNT_SET_SPEC, type ACCOUNT_SPEC } from '../../k8s/crds/generated/account-set-shapes.ts'
 import { findRejections } from '../shared/manifests/crd/validate.ts'
 import { hasPlaceholder } from '../shared/manifests/placeholder.ts'
@@ -27,6 +28,8 @@ export interface DeclaredUser {
   readonly account: Account
   readonly server: ServerKind | undefined
   readonly serverSpec: Shaped<typeof ACCOUNT_SET_SPEC>['server']
+  /** The TLS mode of its clients. Undefined if they have none, or if a placeholder hides it. */
+  readonly tlsMode: TlsMode | undefined
   /** Whether its clients may get a CA: the client TLS mode checks the server's certificate, or is a placeholder. */
   readonly mayHaveCa: boolean
 }
@@ -51,7 +54,10 @@ export function readAccountSet(object: Json, { known, isPatch } = asFinished(obj
   const namespace = readNamespace(object)
   const spec = read(ACCOUNT_SET_SPEC, object.spec)
   const server = new Map(Object.entries(SERVERS)).get(spec.server.engine)
-  const tlsMode = spec.server.clientTLS.mode
+  const { clientTLS, tls, clientHost } = spec.server
+  const isTlsUnknown = (clientTLS.mode ? [clientTLS.mode] : [tls.mode, clientHost]).some(hasPlaceholder)
+  const status = read({ needsClientTLS: Boolean }, object.status)
+  const tlsMode = isTlsUnknown ? undefined : clientTlsMode(spec.server, status)
   const allUsers = spec.accounts.flatMap((account) =>
     listCredentials(name, account).map(
       (names): DeclaredUser => ({
@@ -61,7 +67,8 @@ export function readAccountSet(object: Json, { known, isPatch } = asFinished(obj
         account,
         server,
         serverSpec: spec.server,
-        mayHaveCa: checksCertificate(tlsMode) || hasPlaceholder(tlsMode),
+        tlsMode,
+        mayHaveCa: isTlsUnknown || checksCertificate(tlsMode ?? ''),
       }),
     ),
   )

@@ -37,13 +37,13 @@ export function readSecretTls(secret: Json): AccountTls | undefined {
  * and assumes that an admin Secret that is not in the input has none.
  */
 export function readDeclaredTls(
-  { serverSpec, namespace }: DeclaredUser,
+  { serverSpec, tlsMode, namespace }: DeclaredUser,
   input: Input,
 ): AccountTls | undefined {
   const { engine, adminSecret, tls, clientTLS } = serverSpec
   const admin = dataOf('Secret', input.secrets(adminSecret, namespace, 1)[0]?.object)
-  const hasCa = Boolean(clientTLS.caSecret || tls.caSecret || admin[CA_KEY]) || clientTLS.mode === 'verify-ca'
-  return toAccountTls(engine, clientTLS.mode, hasCa, false)
+  const hasCa = Boolean(clientTLS.caSecret || tls.caSecret || admin[CA_KEY]) || tlsMode === 'verify-ca'
+  return toAccountTls(engine, tlsMode, hasCa, false)
 }
 
 function toAccountTls(

@@ -28,6 +28,7 @@ export function checkAccountSets(
   const found = [
     ...accountSets.flatMap((set) => [
       ...checkProgress(set, installation, chartUpgrade),
+      ...askForClientTls(set),
       ...warnOfStrayUsers(set),
       ...warnOfRepeatedRepairs(set),
       ...toResults('accountset', set.metadata, checkAccountSet(manifestOf(set), input)),
@@ -82,6 +83,21 @@ function listWarnings(status: AccountSet['status']): readonly string[] {
 
 const fitFinding = (text: string): string =>
   fitMessage(text, MAX_TEXT_BYTES, "… The AccountSet's status has the whole message.")
+
+export const ENABLE_CLIENT_TLS =
+  'first set spec.secret.caFile in its Logins, and mount the key ca.crt there. Then set spec.server.clientTLS.mode to verify-full, and restart the pods. See "Enabling TLS for a running application" in docs/databases/tls-for-clients.md'
+
+function askForClientTls({ metadata, status }: AccountSet): readonly CheckResult[] {
+  if (!status?.needsClientTLS) return []
+  return [
+    warning(
+      'NeedsClientTls',
+      nameOf(metadata),
+      'its clients are not told to use TLS, because its users already had passwords without it',
+      `${ENABLE_CLIENT_TLS}. To keep the clients as they are, set that mode to unspecified`,
+    ),
+  ]
+}
 
 /** Warns about users that can still log in without an entry. The operator's message is used as the remedy. */
 const warnOfStrayUsers = ({ metadata, status }: AccountSet): readonly CheckResult[] =>

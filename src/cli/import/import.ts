@@ -17,7 +17,7 @@ import { toFiles } from './output/files.ts'
 import { writeFolder } from './output/folder.ts'
 import { describeDoubts, describeFindings, describeProposal, describeUnmanaged } from './output/report.ts'
 import { toSteps } from './output/steps.ts'
-import { warnOfKeysWithoutTls } from './output/tls-warnings.ts'
+import { requireTlsForNewUsers, warnOfTls } from './output/tls-warnings.ts'
 import { requireValid } from './output/validate.ts'
 import type { Plan } from './plan.ts'
 import type { Proposal, ServerPod } from './proposal.ts'
@@ -128,6 +128,7 @@ async function importDatabase(
     { ...request, clients: saving.clients },
     { reader, server, discovery },
   )
+  requireTlsForNewUsers(plan.applications, command.server)
   const denied = discovery.inventory.listDenied()
   const gap = `Some clients may be missing here, because you may not ${listOf(denied)}. Ask for that permission, or "import finish" will stop.`
   const proposal: Proposal = {
@@ -135,14 +136,15 @@ async function importDatabase(
     ...plan,
     namespace,
     cluster: services.cluster,
-    server: { ...command.server, database },
+    // The applications are running, so they must not inherit a TLS mode that they may be unable to use.
+    server: { ...command.server, database, clientTLS: command.server.clientTLS ?? { mode: 'unspecified' } },
     exclusions: [...exclusions, ...saving.exclusions, ...plan.exclusions],
     suspects: suspects.filter(({ username }) => isApplicationUser(username, found, plan)),
     warnings: [
       ...(denied.length > 0 ? [gap] : []),
       ...describeDoubts(plan, request, discovery.clients, namespace),
       ...plan.warnings,
-      ...warnOfKeysWithoutTls(plan.applications, command.server, endpoint.tls.ca !== undefined),
+      ...warnOfTls(plan.applications, command.server, endpoint.tls.ca !== undefined),
     ],
     folder: toPath(command.output ?? name),
     isInstalled: await isInstalled(reader),

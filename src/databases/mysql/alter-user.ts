@@ -7,13 +7,18 @@ import { identifier } from './client.ts'
 import { forgetDefiners } from './definers.ts'
 import { accountOf, PRIVILEGES, patternOf } from './names.ts'
 import { findHosts, findPrivilegesByWildcard } from './read-users.ts'
+import { withTlsRequirement } from './require-tls.ts'
 import type { Dialect, Server } from './server.ts'
 
 /** Inserts or replaces a marker. The parameters are the username and then the marker's text twice. */
 export const WRITE_MARKER =
   'INSERT INTO mintonce.users (username, note) VALUES (?, ?) ON DUPLICATE KEY UPDATE note = ?'
 
-export async function applyChange(server: Server, username: string, change: Change): Promise<void> {
+export async function applyChange(server: Server, username: string, planned: Change): Promise<void> {
+  const change =
+    planned.do === 'create' && planned.tlsRequirement
+      ? { ...planned, marker: await withTlsRequirement(server, planned.marker, planned.tlsRequirement) }
+      : planned
   // Discard the cached definers, because the user may have created stored code since the last search.
   if (change.do === 'lock') forgetDefiners(server)
   if ('marker' in change) {
@@ -67,8 +72,12 @@ function statementOf(dialect: Dialect, account: string, change: Change): string 
   const setVerifier = (verifier: string) =>
     `ALTER USER ${account} ${dialect.identified(verifier)}${dialect.discardOthers(account)}`
   switch (change.do) {
-    case 'create':
-      return `CREATE USER ${account} ${dialect.identified(dialect.noPassword)} PASSWORD EXPIRE NEVER ACCOUNT LOCK`
+    case 'create': {
+      const requirement = change.marker.requiresTls ? ' REQUIRE SSL' : ''
+      return `CREATE USER ${account} ${dialect.identified(dialect.noPassword)}${requirement} PASSWORD EXPIRE NEVER ACCOUNT LOCK`
+    }
+    case 'allowPlaintext':
+      return `ALTER USER ${account} REQUIRE NONE`
     case 'removePassword':
       return `${setVerifier(dialect.noPassword)} ACCOUNT LOCK`
     case 'removeLifetime':

@@ -40,7 +40,7 @@ const DIALECT: Dialect = {
   // From this version on, SUPER does not include CONNECTION ADMIN (MDEV-29668).
   superIsSplitFrom: '11.0.1',
   // The view mysql.user parses JSON for each row, so the query reads it only for the roles and the given users. A
-  // `password_last_changed` of 0 marks an expired password.
+  // `password_last_changed` of 0 marks an expired password, and an `ssl_type` of 1 REQUIRE SSL.
   users: `
     WITH RECURSIVE administrators AS (
       SELECT User, Host FROM mysql.user WHERE Host = '' AND ${IS_ADMINISTRATOR}
@@ -51,6 +51,7 @@ const DIALECT: Dialect = {
         SELECT COUNT(*) FROM mysql.user own
         WHERE own.Host = global_priv.Host AND own.User = global_priv.User AND ${IS_ADMINISTRATOR}) > 0 AS isSuperuser,
       JSON_VALUE(Priv, '$.plugin') AS plugin,
+      JSON_VALUE(Priv, '$.ssl_type') <=> '1' AS requiresOnlyTls,
       ${HAS_LIFETIME} AS hasLifetime,
       GREATEST(COALESCE(CAST(JSON_VALUE(Priv, '$.password_lifetime') AS SIGNED), 0), 0) AS ownLifetimeDays,
       NOT JSON_VALUE(Priv, '$.password_last_changed') <=> '0' AS hasSettings,

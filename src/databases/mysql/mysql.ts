@@ -33,7 +33,7 @@ const DIALECT: Dialect = {
       UNION SELECT TO_USER, TO_HOST FROM mysql.role_edges JOIN administrators ON FROM_USER = User AND FROM_HOST = Host)
     SELECT User AS name, Host AS host, account_locked = 'Y' AS isLocked,
       (User, Host) IN (SELECT User, Host FROM administrators) AS isSuperuser,
-      plugin, ${HAS_LIFETIME} AS hasLifetime,
+      plugin, ssl_type = 'ANY' AS requiresOnlyTls, ${HAS_LIFETIME} AS hasLifetime,
       COALESCE(password_lifetime, 0) AS ownLifetimeDays,
       password_expired = 'N' AND Password_require_current <=> 'Y' AS hasSettings,
       CONCAT('0x', HEX(authentication_string)) AS firstVerifier,

@@ -19,6 +19,7 @@ interface UserRow {
   /** The user's own PASSWORD EXPIRE INTERVAL, or zero if it has none. */
   readonly ownLifetimeDays: number
   readonly plugin: string
+  readonly requiresOnlyTls: number
   /** The password has not expired and, on MySQL, the user has PASSWORD REQUIRE CURRENT, as a mint leaves it. */
   readonly hasSettings: number
   readonly firstVerifier: string | null
@@ -69,6 +70,7 @@ export async function findUsers(
       ...readPasswords(server, own),
       otherPlugin: own?.plugin === dialect.plugin ? undefined : own?.plugin,
       ...readLifetime(own),
+      ...(own?.requiresOnlyTls && { requiresOnlyTls: true }),
       marker: withStoredNames(server, readMarker(rows[0]?.note)),
       actsAs: [],
       privileges: [...memberships.map(toPrivilege), ...privileges],

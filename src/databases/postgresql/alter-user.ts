@@ -28,6 +28,7 @@ function statementsOf(user: string, change: Change): readonly string[] {
     case 'copySettings':
     case 'retrySettings':
     case 'removeLifetime':
+    case 'allowPlaintext':
       return []
     case 'setPasswords':
     case 'unlock':

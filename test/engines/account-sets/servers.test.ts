@@ -6,6 +6,7 @@ import type { DatabaseServer } from '../../support/databases/server.ts'
 import { testAccess } from './access.ts'
 import { testAdminSecret } from './admin-secret.ts'
 import { testAdminUser } from './admin-user.ts'
+import { testInheritedTls, testRequiredTls } from './client-tls.ts'
 import { testConnections } from './connections.ts'
 import { testCopies } from './copies.ts'
 import { testDualPassword } from './dual-password.ts'
@@ -59,6 +60,8 @@ describe.each(SERVERS.map((each) => [each.name, each] as const))('%s', (_, field
   testWarnings(kit)
   onMainServer(testAdminSecret)
   onMainServer(testReplacedCa)
+  onMainServer(testInheritedTls)
+  if (engine !== 'postgresql') testRequiredTls(kit)
   if (engine === 'postgresql') testPostgresql(kit)
   else testMysql(kit)
   if (engine !== 'postgresql') testDualPassword(kit)

@@ -211,9 +211,19 @@ export async function prepare(
   const endpoint = await leastLogin(engine, port, caFile)
   const master = await installation.prepare(served, endpoint.password)
 
-  const connect: DatabaseServer['connect'] = (user, password, { options: _, usesSocket, ...more } = {}) => {
+  const connect: DatabaseServer['connect'] = (
+    user,
+    password,
+    { options: _, usesSocket, usesTls, ...more } = {},
+  ) => {
     const way = usesSocket ? { socketPath } : { host: HOST, port }
-    return connectWith({ ...way, user, password, ...more })
+    return connectWith({
+      ...way,
+      ...(usesTls && { ssl: { rejectUnauthorized: false } }),
+      user,
+      password,
+      ...more,
+    })
   }
 
   const replicationPassword = newPassword()

@@ -26,6 +26,8 @@ export interface ClientOptions {
   readonly options?: string
   /** MySQL and MariaDB: connect through the Unix socket. */
   readonly usesSocket?: boolean
+  /** MySQL and MariaDB: encrypt the connection. */
+  readonly usesTls?: boolean
 }
 
 /** It has the database `my_app`, and except on MariaDB the role `app`, which has all rights there. */

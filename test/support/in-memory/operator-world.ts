@@ -39,6 +39,8 @@ function createServer(now: () => number) {
     /** What the results say besides the state, by user. */
     remarks: new Map<string, Partial<UserResult>>(),
     problem: undefined as ServerProblem | undefined,
+    /** What the ownership markers record. Undefined if no user has a password. */
+    inheritsTls: undefined as boolean | undefined,
     cannotRevoke: undefined as string | undefined,
     opened: [] as Endpoint[],
     closed: 0,
@@ -95,6 +97,8 @@ function createServer(now: () => number) {
         return { results, teams: ofTeams, cannotRevoke, lacksDatabase, databaseState, usersWithGrant }
       },
       findOpenPeople: async () => [],
+      findInheritedTls: async () =>
+        server.problem ? { problem: server.problem } : { inheritsTls: server.inheritsTls },
       hasDatabase: async () => false,
       close: async () => void server.closed++,
     }
@@ -133,7 +137,11 @@ export function createWorld(
       labels: { team: 'shop' },
     },
     spec: {
-      server: { engine: 'postgresql', adminSecret: 'admin', host: 'pg.db.svc', database: 'app' },
+      server: {
+        ...{ engine: 'postgresql', adminSecret: 'admin', host: 'pg.db.svc', database: 'app' },
+        // The tests log in to a real server in plaintext.
+        ...(otherDatabase && { clientTLS: { mode: 'unspecified' } }),
+      },
       accounts,
     },
   }

@@ -3,10 +3,11 @@ import { checksCertificate } from '../../../core/client-tls.ts'
 import { at } from '../../../core/json.ts'
 import { PROTECTED_LABEL } from '../../../core/labels.ts'
 import { shortList } from '../../../core/lists.ts'
+import { isLoopback } from '../../../core/loopback.ts'
 import type { AccountSet } from '../../../k8s/crds/account-set.ts'
+import { clientTlsMode, operatorTlsMode } from '../../../k8s/crds/client-tls.ts'
+import { ENABLE_CLIENT_TLS } from '../account-sets.ts'
 import { type CheckResult, error, orOk, skipped, warning } from '../finding.ts'
-
-const LOOPBACK = /^(localhost|127(\.\d+){3}|::1|\[::1\])(:\d+)?$/i
 
 export function checkHardening(set: AccountSet): readonly CheckResult[] {
   const object = `accountset/${set.metadata.name} in ${set.metadata.namespace}`
@@ -18,11 +19,12 @@ export function checkHardening(set: AccountSet): readonly CheckResult[] {
 }
 
 function checkOperatorTls({ spec: { server } }: AccountSet, object: string): CheckResult | undefined {
-  const { tls: { mode = 'verify-full' } = {}, host = '', clientHost = '' } = server
+  const { host, clientHost } = server
+  const mode = operatorTlsMode(server)
   if (checksCertificate(mode)) return undefined
   const problem = `the operator does not verify the server, because spec.server.tls.mode is ${mode}`
   // Where the clients have a proxy as their sidecar, the operator uses a shared one.
-  if (LOOPBACK.test(host) || (mode === 'disable' && LOOPBACK.test(clientHost)))
+  if (isLoopback(host) || (mode === 'disable' && isLoopback(clientHost)))
     return warning(
       'ServerNotVerified',
       object,
@@ -37,24 +39,19 @@ function checkOperatorTls({ spec: { server } }: AccountSet, object: string): Che
   )
 }
 
-function checkClientTls({ spec: { server } }: AccountSet, object: string): CheckResult | undefined {
-  const { clientTLS, host = '', clientHost = host } = server
-  if (clientTLS && checksCertificate(clientTLS.mode)) return undefined
+function checkClientTls({ spec: { server }, status }: AccountSet, object: string): CheckResult | undefined {
+  const { clientTLS, host, clientHost = host } = server
+  if (checksCertificate(clientTlsMode(server, status) ?? '')) return undefined
   const why = clientTLS ? `.mode is ${clientTLS.mode}` : ' is not set'
   const problem = `its clients are not told to verify the server, because spec.server.clientTLS${why}`
-  if (LOOPBACK.test(clientHost))
+  if (isLoopback(clientHost))
     return warning(
       'ClientsDoNotVerify',
       object,
       problem,
       'make sure that the proxy on their loopback address verifies the server',
     )
-  return error(
-    'ClientsDoNotVerify',
-    object,
-    problem,
-    'first set spec.secret.caFile in its Logins, and mount the key ca.crt there. Then set spec.server.clientTLS.mode to verify-full, and restart the pods. See "Enabling TLS for a running application" in docs/databases/tls-for-clients.md',
-  )
+  return error('ClientsDoNotVerify', object, problem, ENABLE_CLIENT_TLS)
 }
 
 function checkAdminUser({ status }: AccountSet, object: string): CheckResult | undefined {

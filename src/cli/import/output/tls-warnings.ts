@@ -1,9 +1,13 @@
-/** Warns about the generated keys on which `--client-tls-mode` has no effect. They keep the options that the application had. */
+/** Reports the applications that stay without verified TLS. The generated keys keep the options that the application had. */
 import { CA_KEY, checksCertificate } from '../../../core/client-tls.ts'
 import type { ServerSpec } from '../../../k8s/crds/account-set.ts'
+import { explicitTlsMode } from '../../../k8s/crds/client-tls.ts'
 import {
   configuresTls,
   describeMissingTls,
+  hasTlsOption,
+  isLocal,
+  namesVerifyingMode,
   POSTGRESQL_URI,
   RECIPES,
   readTlsOptions,
@@ -12,22 +16,80 @@ import {
 } from '../../shared/manifests/tls-settings.ts'
 import type { Container } from '../cluster/inputs.ts'
 import { type DeployedApplication, secretDataOf } from '../deployment/secret-keys.ts'
+import { ImportError } from '../findings.ts'
 import { deliveryOf } from '../plan.ts'
+import { listOf } from '../wording.ts'
 import { LOGINS_FILE } from './manifests.ts'
 
 const CA_FILE = `/etc/database/${CA_KEY}`
 
-/**
- * Returns a warning for each generated key that lacks TLS settings. `operatorHasCa` is true if the operator has a CA,
- * which the clients get by default.
- */
-export function warnOfKeysWithoutTls(
+const ENABLING_TLS = 'docs/databases/tls-for-clients.md#enabling-tls-for-a-running-application'
+
+/** Throws if the new users would get REQUIRE SSL, and an application is not known to use TLS. Its new pods could not log in. */
+export function requireTlsForNewUsers(
   applications: readonly DeployedApplication[],
-  { clientTLS, tls }: ServerSpec,
+  server: ServerSpec,
+): void {
+  const mode = explicitTlsMode(server)
+  if (server.engine === 'postgresql' || server.clientHost || !mode || mode === 'disable') return
+  const inPlaintext = applications.filter((application) => !usesTls(application))
+  if (inPlaintext.length === 0) return
+  throw new ImportError(
+    `nothing was written. With --client-tls-mode ${mode}, the new users reject plaintext connections, and the configuration for ${nameLogins(inPlaintext)} does not turn TLS on. Omit that flag, and enable TLS after the import: see ${ENABLING_TLS}`,
+  )
+}
+
+/** `operatorHasCa` is true if the operator has a CA, which the clients get by default. */
+export function warnOfTls(
+  applications: readonly DeployedApplication[],
+  server: ServerSpec,
   operatorHasCa: boolean,
 ): readonly string[] {
-  if (!clientTLS || clientTLS.mode === 'disable') return []
-  const { mode, caSecret = tls?.caSecret } = clientTLS
+  const mode = explicitTlsMode(server)
+  const ofKeys = mode && mode !== 'disable' ? warnOfKeys(applications, server, mode, operatorHasCa) : []
+  const unverified =
+    ofKeys.length > 0 ? [] : applications.filter((application) => !verifiesServer(application))
+  if (unverified.length === 0) return ofKeys
+  return [
+    `The configuration for ${nameLogins(unverified)} does not verify the server, and the import does not change that. Unless the code does, see ${ENABLING_TLS} after the last step.`,
+  ]
+}
+
+const nameLogins = (applications: readonly DeployedApplication[]): string =>
+  `the Login${applications.length > 1 ? 's' : ''} ${listOf(applications.map(deliveryOf))}`
+
+const listTemplates = (application: DeployedApplication): readonly string[] =>
+  Object.values(secretDataOf(application))
+
+const listContainers = ({ clients }: DeployedApplication): readonly Container[] =>
+  clients.flatMap(({ workload }) => workload.containers)
+
+function usesTls(application: DeployedApplication): boolean {
+  const templates = listTemplates(application)
+  const lacking = templates.filter(describeMissingTls)
+  if (lacking.length > 0) return lacking.every((template) => isConfiguredElsewhere(application, template))
+  return templates.some(hasTlsOption) || isConfiguredElsewhere(application, 'mysql://')
+}
+
+/** A proxy in the pod counts, because it is responsible for TLS. */
+function verifiesServer(application: DeployedApplication): boolean {
+  const templates = listTemplates(application)
+  if (templates.some((template) => namesVerifyingMode(template) || isLocal(template))) return true
+  const settings = listContainers(application).flatMap(listTlsSettings)
+  return configuresTls(
+    settings.filter(({ verifies }) => verifies),
+    templates.join(' '),
+  )
+}
+
+/** Returns a warning for each generated key on which the mode has no effect. */
+function warnOfKeys(
+  applications: readonly DeployedApplication[],
+  { clientTLS, tls }: ServerSpec,
+  mode: string,
+  operatorHasCa: boolean,
+): readonly string[] {
+  const caSecret = clientTLS?.caSecret ?? tls?.caSecret
   const hasCa = checksCertificate(mode) && (operatorHasCa || caSecret !== undefined)
   return applications.flatMap((application) =>
     Object.entries(secretDataOf(application)).flatMap(([key, template]) => {

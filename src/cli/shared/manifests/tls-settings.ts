@@ -23,17 +23,25 @@ const TLS_OPTIONAL = /\b(ssl[-_ ]?mode|tls)=(allow|prefer|preferred)\b/i
 export function describeMissingTls(template: string): string | undefined {
   const isConnectionString =
     URI.test(template) || (KEYWORDS.test(template) && template.includes('{password}'))
-  if (!isConnectionString || LOCAL.test(template)) return undefined
+  if (!isConnectionString || isLocal(template)) return undefined
   if (TLS_OFF.test(template)) return 'turns TLS off'
   if (TLS_OPTIONAL.test(template)) return 'allows plaintext'
   return hasTlsOption(template) ? undefined : 'has no TLS option'
 }
+
+export const isLocal = (connection: string): boolean => LOCAL.test(connection)
+
+const VERIFYING_MODE = /verify[-_ ]?(full|ca|identity)|[?&]tls=true\b/i
+
+export const namesVerifyingMode = (text: string): boolean => VERIFYING_MODE.test(text)
 
 export const hasTlsOption = (text: string): boolean => TLS_OPTION.test(text)
 
 /** What a variable or a command line does for a connection to the database. */
 export interface TlsSetting {
   readonly turnsOn: boolean
+  /** It names a mode that checks the server's certificate. */
+  readonly verifies?: boolean
   /** It names a CA. That alone does not make a driver use TLS. */
   readonly namesCa: boolean
   /** It is one of libpq's variables, which JDBC and the drivers for MySQL ignore. */
@@ -58,7 +66,7 @@ export function readTlsVariable(name: string, value: string | undefined): TlsSet
   const isSwitch = GENERAL_SWITCH.test(words) || (isOfDatabase && SWITCH.test(words) && !NEGATED.test(words))
   const turnsOn = isSwitch && (value === undefined || !ALLOWS_PLAINTEXT.test(value))
   const namesCa = GENERAL_CA.test(words) || (isOfDatabase && CA.test(words))
-  if (turnsOn || namesCa) return { turnsOn, namesCa, isOfLibpq }
+  if (turnsOn || namesCa) return { turnsOn, verifies: namesVerifyingMode(value ?? ''), namesCa, isOfLibpq }
   // The options of a complete URI apply only to that URI.
   return value === undefined || /^[\w+:]+:\/\/(?!.*\$\()/.test(value) ? undefined : readTlsOptions(value)
 }
@@ -71,7 +79,8 @@ const CA_OPTION = /ssl[-_]?(ca|root_?cert)|trustStore|NODE_EXTRA_CA_CERTS|SSL_CE
 export function readTlsOptions(text: string): TlsSetting | undefined {
   const turnsOn = [...text.matchAll(SWITCH_OPTION)].some(([, value = 'on']) => !ALLOWS_PLAINTEXT.test(value))
   const namesCa = CA_OPTION.test(text)
-  return turnsOn || namesCa ? { turnsOn, namesCa, isOfLibpq: LIBPQ_VARIABLE.test(text) } : undefined
+  if (!turnsOn && !namesCa) return undefined
+  return { turnsOn, verifies: namesVerifyingMode(text), namesCa, isOfLibpq: LIBPQ_VARIABLE.test(text) }
 }
 
 const IGNORES_LIBPQ = /jdbc:|(mysql|mariadb)[\w+]{0,20}:\/\/|@tcp\(/i

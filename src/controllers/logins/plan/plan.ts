@@ -17,6 +17,7 @@ import { lastDelivery } from '../secret/record.ts'
 import { type Delivery, readClaim, readDelivery, readUserCredentials, render } from '../secret/secret.ts'
 import { nextRotationTime } from '../status.ts'
 import { abandonRotation } from './abandon.ts'
+import { describeMissingCaFile, dropFormerCa } from './ca.ts'
 import { deliverNewPassword } from './delivery.ts'
 import { primeIdleAccount } from './prime.ts'
 import { resumeAfterRestore } from './recreated.ts'
@@ -50,6 +51,7 @@ export function plan(observed: ObservedState): LoginStep {
     retireStrayPasswords(observed, intact) ??
     rotateIfDue(observed, intact) ??
     primeIdleAccount(observed, intact) ??
+    dropFormerCa(observed, intact) ??
     reportReadiness(observed, intact)
   )
 }
@@ -131,10 +133,11 @@ function reportReadiness(observed: ObservedState, intact: IntactDelivery): Login
   return awaitAccounts(observed) ?? engineFailure ?? reportDelivered(observed, intact)
 }
 
-function reportDelivered({ login }: ObservedState, { last, active: { applied } }: IntactDelivery): LoginStep {
+function reportDelivered({ login }: ObservedState, { last, active }: IntactDelivery): LoginStep {
+  const { applied } = active
   // No engine reports on the account, or the mint service may not read the report.
   const isUnconfirmed = applied.reason === 'NotReported' || applied.reason === 'NotPermitted'
   const doubt = isUnconfirmed ? `, but no engine has confirmed it: ${applied.message}` : ''
-  const message = `Secret ${secretName(login)} holds the password of ${fullName(last)}${doubt}`
+  const message = `Secret ${secretName(login)} holds the password of ${fullName(last)}${doubt}${describeMissingCaFile(login, active)}`
   return stopWith('Delivered', message, { until: nextRotationTime(login, last) })
 }

@@ -106,20 +106,25 @@ export const isValidName = ({ namespace, name }: Name): boolean =>
 
 /** Parses the record annotation of the Secret. Returns undefined if the record is missing or damaged. */
 export function readDelivery(secret: Secret | undefined): Delivery | undefined {
-  const { digest: _digest, keys, tlsMode, ...record } = read(STORED, annotation(secret, RECORD))
+  const { digest: _digest, keys: _keys, tlsMode, ...record } = read(STORED, annotation(secret, RECORD))
   const { revision = Number.NaN, isRolling = false, retiring } = record
   if (!isValidName(record) || !Number.isSafeInteger(revision) || !parseTimestamp(record.at)) return undefined
-  const ca = keys.data.includes(CA_KEY) ? decodeData(secret?.data?.[CA_KEY]) : undefined
   return {
     ...record,
     revision,
     isRolling,
     retiring: retiring.filter(isValidName).slice(0, MAX_RETIRING),
     address: record.address || undefined,
-    tls: tlsMode ? toClientTls({ mode: tlsMode, ca }) : undefined,
+    tls: tlsMode ? toClientTls({ mode: tlsMode, ca: readOwnCa(secret) }) : undefined,
     abandonedAt: parseTimestamp(record.abandonedAt) ? record.abandonedAt : undefined,
   }
 }
+
+/** The key `ca.crt`, if `render` has written it. */
+export const readOwnCa = (secret: Secret | undefined): string | undefined =>
+  read(STORED, annotation(secret, RECORD)).keys.data.includes(CA_KEY)
+    ? decodeData(secret?.data?.[CA_KEY])
+    : undefined
 
 /** Reads the username and password from the Secret. Returns undefined unless they are the ones that were delivered. */
 export function readUserCredentials(secret: Secret | undefined): UserCredentials | undefined {
@@ -166,13 +171,15 @@ export function withAnnotation(secret: Secret, key: string, value: object | unde
 
 /**
  * Builds the desired Secret for a delivery, including its record. The result keeps the claim and the resourceVersion of
- * `current`, so writing it fails if the Secret has changed since it was read.
+ * `current`, so writing it fails if the Secret has changed since it was read. It also keeps a CA that the account no longer
+ * has, unless `dropsFormerCa` is set, because pods may still need that file.
  */
 export function render(
   login: Login,
   current: Secret | undefined,
   credentials: UserCredentials,
   delivery: Delivery,
+  dropsFormerCa = false,
 ): Secret {
   const {
     type = current?.type ?? 'Opaque',
@@ -182,13 +189,14 @@ export function render(
     caFile,
   } = login.spec.secret ?? {}
   const { tls } = delivery
+  const ca = tls?.ca ?? (dropsFormerCa ? undefined : readOwnCa(current))
   const [, binding] = /^servicebinding\.io\/(.+)/.exec(type) ?? []
   // For a Secret of the type `servicebinding.io/X`, the Service Binding specification requires the key `type` with the
   // value X.
   const templates = {
     ...(binding && { type: binding }),
     ...addressTemplates(delivery.address, tls && { mode: tls.mode, caFile }),
-    ...(tls?.ca && { [CA_KEY]: tls.ca }),
+    ...(ca && { [CA_KEY]: ca }),
     ...data,
     username: '{username}',
     password: '{password}',

@@ -1,8 +1,8 @@
 /**
  * Decides what to do next for one user, on every kind of server. The caller runs the steps, reads the user again, and
  * plans again, until no step is left. The phases, in order: create or adopt the user, set stale passwords aside, finish a
- * revocation, set the privileges, copy the settings, set the password. A revoked or ineligible user skips the last three,
- * except that an administrator still loses the privileges that its entry has dropped.
+ * revocation, update TLS, set the privileges, copy the settings, set the password. A revoked or ineligible user skips the
+ * last four, except that an administrator still loses the privileges that its entry has dropped.
  */
 import { isDeepStrictEqual } from 'node:util'
 import { parseTimestamp } from '../../../core/text.ts'
@@ -18,6 +18,7 @@ import { findPrivilegeSpecProblem, planPrivileges } from './privileges.ts'
 import { planRemovalRecord, withRevocations } from './revocations.ts'
 import { listSettingIds, planSettings } from './settings.ts'
 import { reportStalePasswords, withoutStalePasswords } from './stale-passwords.ts'
+import { planTls } from './tls.ts'
 
 type Live = Extract<DesiredPassword, { is: 'live' }>
 
@@ -39,7 +40,12 @@ export function plan(input: PlanInput): Plan {
 
   if (found === undefined && isLeaving)
     return { steps: [], leftAlone: 'The server has no user of that name, so the operator locked nobody.' }
-  if (found === undefined) return { steps: [{ do: 'create', marker: firstMarker(input) }] }
+  if (found === undefined) {
+    const tlsRequirement = desired.tls?.requirement
+    return {
+      steps: [{ do: 'create', marker: firstMarker(input), ...(tlsRequirement && { tlsRequirement }) }],
+    }
+  }
   const { marker } = found
   if (marker?.owner !== owner) {
     const adopted = {
@@ -77,9 +83,10 @@ function withLockAdvice({ server, desired, found }: PlanInput, rejection: string
   return `${rejection} The user can still log in. If it belongs to ${holder} and its ownership marker was erased, lock it as an administrator: ${sql}`
 }
 
-const firstMarker = ({ server, owner, desired: { identity } }: PlanInput): OwnershipMarker => ({
+const firstMarker = ({ server, owner, desired: { identity, tls } }: PlanInput): OwnershipMarker => ({
   owner,
   ...(identity && { identity }),
+  ...(tls?.isInherited && { inheritsTls: true }),
   // Only a server whose users have their own settings (PostgreSQL) has `settingSql`.
   ...(SERVERS[server.engine].settingSql && { copiesSettings: true }),
 })
@@ -96,6 +103,8 @@ function planOwnUser(input: PlanInput, found: FoundUser, marker: OwnershipMarker
   if (found.ineligibility !== undefined) return planIneligibleUser(input, found, found.ineligibility, marker)
   // A revoked user's privileges are applied with its next password, so that they can never delay a revocation.
   if (isRevoked(desired)) return { steps: [] }
+  const tls = planTls(input, found, marker)
+  if (tls.length > 0) return { steps: tls }
 
   const privilegesProblem = desired.isRemoved ? undefined : findPrivilegeSpecProblem(server, desired)
   // `access.ts` replaces `access` with roles or privileges before the sweep. If it is still set, the database is not

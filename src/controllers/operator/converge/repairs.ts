@@ -133,7 +133,7 @@ const describePrivileges = ({ steps }: Plan): Drift =>
 /** Names the outside change that the plan undoes, for a user whose password or revocation has been applied before. */
 function describeLoginDrift({ desired, plan, hasSessions }: Planned, found: FoundUser): Drift | undefined {
   const [step] = plan.steps
-  if (step === undefined || step.do === 'copySettings') return undefined
+  if (step === undefined || step.do === 'copySettings' || step.do === 'allowPlaintext') return undefined
   if (step.do === 'writeMarker') return 'Marker'
   if (step.do === 'removeLifetime') return 'Expiry'
   if (isRevoked(desired)) {

@@ -1,6 +1,6 @@
 /** What the operator reads from the Secret of an account, a team or a member, and writes to it. It never sets a password. */
 import { hash } from 'node:crypto'
-import { checksCertificate, type PublicCa } from '../../../core/client-tls.ts'
+import { checksCertificate, type PublicCa, type TlsMode } from '../../../core/client-tls.ts'
 import { textAt } from '../../../core/json.ts'
 import { ACCOUNT_LABEL, ACCOUNT_SET_LABEL, TEAM_LABEL } from '../../../core/labels.ts'
 import { cutBytes, encodeData, utf8 } from '../../../core/text.ts'
@@ -170,8 +170,9 @@ export interface Declaration {
   readonly sharedCas?: readonly (keyof Annotations)[]
 }
 
-/** The connection settings for clients that depend on the admin Secret. All are undefined while that Secret is unusable. */
+/** The connection settings for clients. All but the mode are undefined while the admin Secret is unusable. */
 export interface ForClients {
+  readonly clientMode?: TlsMode | undefined
   readonly address?: string | undefined
   readonly clientCa?: PublicCa | undefined
   /** The operator verifies the server with `clientCa` too. */
@@ -201,8 +202,11 @@ export const declare = (
  * Lists the annotations whose CA the operator also uses to verify the server. A tunnel that has its own TLS mode always uses
  * the operator's CA.
  */
-export function listSharedCas(server: ServerSpec, { sharesCa }: ForClients): readonly (keyof Annotations)[] {
-  const clientsShare = sharesCa && checksCertificate(server.clientTLS?.mode ?? '')
+export function listSharedCas(
+  server: ServerSpec,
+  { clientMode, sharesCa }: ForClients,
+): readonly (keyof Annotations)[] {
+  const clientsShare = sharesCa && checksCertificate(clientMode ?? '')
   const tunnelShares = checksCertificate(tunnelTlsMode(server) ?? '')
   return [...(clientsShare ? ([TLS_CA] as const) : []), ...(tunnelShares ? ([TUNNEL_TLS_CA] as const) : [])]
 }
@@ -210,11 +214,11 @@ export function listSharedCas(server: ServerSpec, { sharesCa }: ForClients): rea
 /** Declares how clients connect. An address or a CA that is unknown or unusable is omitted, so the Secret keeps its own. */
 export const declareForClients = (
   set: AccountSet,
-  { address, clientCa, tunnelEnd }: ForClients,
+  { address, clientMode, clientCa, tunnelEnd }: ForClients,
 ): Annotations => ({
   ...(address && { [ADDRESS]: address }),
   // The mode is published even if its CA is missing, so that a client fails instead of connecting without verification.
-  [TLS_MODE]: set.spec.server.clientTLS?.mode,
+  [TLS_MODE]: clientMode,
   ...(clientCa && !clientCa.problem && { [TLS_CA]: clientCa.pem }),
   ...declareTunnel(set.spec.server, tunnelEnd),
 })

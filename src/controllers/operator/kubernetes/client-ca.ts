@@ -5,19 +5,22 @@ import { readClientHost } from '../../../databases/admin-secret/endpoint.ts'
 import type { ClientTrust } from '../../../databases/database.ts'
 import type { Endpoint } from '../../../databases/endpoint.ts'
 import type { AccountSet, ServerSpec } from '../../../k8s/crds/account-set.ts'
+import { explicitTlsMode, inheritableTlsMode } from '../../../k8s/crds/client-tls.ts'
 import type { Secret } from '../../../k8s/objects.ts'
+import type { ForClients } from './account-secret.ts'
 
 /**
  * Reads the CA for clients, by default from `operatorsCa`, the Secret in which the operator looks for its own CA. The result
  * is empty if clients need none or use the public CAs. A wrong setting is a `problem`, as throwing would block revocations.
  */
 export async function readClientCa(
-  { clientTLS }: ServerSpec,
+  server: ServerSpec,
   operatorsCa: Secret,
   getSecret: (name: string) => Promise<Secret | undefined>,
 ): Promise<PublicCa> {
-  if (!clientTLS || !checksCertificate(clientTLS.mode)) return {}
-  const { mode, caSecret } = clientTLS
+  const mode = explicitTlsMode(server) ?? inheritableTlsMode(server)
+  if (!checksCertificate(mode ?? '')) return {}
+  const caSecret = server.clientTLS?.caSecret
   const field = 'spec.server.clientTLS.caSecret'
   const secret = caSecret ? await getSecret(caSecret) : operatorsCa
   if (!secret) return { problem: `Secret "${caSecret}" does not exist: create it, or correct ${field}` }
@@ -41,9 +44,12 @@ export async function readClientCa(
  * Returns the CA and any `clientHost` with which clients verify the server, or undefined if they do not verify it. Call it
  * only after `toAddress` has accepted `clientHost`, because an invalid one throws.
  */
-export function toClientTrust(set: AccountSet, { pem }: PublicCa): ClientTrust | undefined {
-  if (!checksCertificate(set.spec.server.clientTLS?.mode ?? '')) return undefined
-  return { ca: pem, host: readClientHost(set)?.host }
+export function toClientTrust(
+  set: AccountSet,
+  { clientMode, clientCa }: ForClients,
+): ClientTrust | undefined {
+  if (!checksCertificate(clientMode ?? '')) return undefined
+  return { ca: clientCa?.pem, host: readClientHost(set)?.host }
 }
 
 /** Whether the operator verifies the server with the clients' CA. Its own connection then shows whether that CA works. */

@@ -6,6 +6,7 @@ import { checksCertificate, type PublicCa, type TlsMode, toPublicCa } from '../.
 import { toAddress } from '../../../databases/admin-secret/endpoint.ts'
 import type { Endpoint } from '../../../databases/endpoint.ts'
 import type { AccountSet, ServerSpec } from '../../../k8s/crds/account-set.ts'
+import { explicitTlsMode, operatorTlsMode } from '../../../k8s/crds/client-tls.ts'
 
 export interface TunnelEnd {
   /** The server's own address. Undefined if it is the same as the account's address. */
@@ -16,11 +17,11 @@ export interface TunnelEnd {
 
 /**
  * Returns the TLS mode for connections through the tunnel, which is the operator's own mode. Undefined without a tunnel, or
- * if `clientTLS` is set without `clientHost`, because it then describes the server itself and applies to the tunnel too.
+ * if `clientTLS` has a mode without `clientHost`, because it then describes the server itself and applies to the tunnel too.
  */
-export function tunnelTlsMode({ tunnel, tls, clientTLS, clientHost }: ServerSpec): TlsMode | undefined {
-  if (!tunnel || (clientTLS && !clientHost)) return undefined
-  return tls?.mode ?? 'verify-full'
+export function tunnelTlsMode(server: ServerSpec): TlsMode | undefined {
+  if (!server.tunnel || (explicitTlsMode(server) && !server.clientHost)) return undefined
+  return operatorTlsMode(server)
 }
 
 /**

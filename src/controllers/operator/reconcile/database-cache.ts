@@ -10,32 +10,15 @@ import { type PasswordTime, readPasswordTime } from '../../../databases/admin-se
 import type { Database } from '../../../databases/database.ts'
 import type { AdminPasswords, Endpoint, PasswordSource } from '../../../databases/endpoint.ts'
 import type { AccountSet } from '../../../k8s/crds/account-set.ts'
+import type { ForClients } from '../kubernetes/account-secret.ts'
 import { isOperatorsCa, readClientCa } from '../kubernetes/client-ca.ts'
 import { describeTunnelEnd, type TunnelEnd } from '../kubernetes/tunnel.ts'
 import { type LegacyNames, resolveLegacyNames } from './legacy-names.ts'
 import type { OperatorServices } from './services.ts'
 import type { Problem } from './status.ts'
 
-/**
- * The database and the settings that the account Secrets publish to applications, or why the database cannot be opened.
- * `sharesCa` means that the operator verifies the server with `clientCa` too. `tunnelEnd` is the address and the CA of
- * the server behind `spec.server.tunnel`.
- */
-export type DatabaseOrProblem =
-  | {
-      readonly database: Database
-      readonly address: string
-      readonly clientCa: PublicCa
-      readonly sharesCa: boolean
-      readonly tunnelEnd: TunnelEnd
-    }
-  | {
-      readonly problem: Problem
-      readonly address?: undefined
-      readonly clientCa?: undefined
-      readonly sharesCa?: undefined
-      readonly tunnelEnd?: undefined
-    }
+/** The settings that the account Secrets publish to clients, and the database or why it cannot be used. */
+export type DatabaseOrProblem = ForClients & ({ readonly database: Database } | { readonly problem: Problem })
 
 interface Open {
   readonly database: Database

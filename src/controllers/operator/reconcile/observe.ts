@@ -1,6 +1,8 @@
 /** The start of a reconciliation: finds the AccountSet, its Secrets and its database. */
 import type { AccountSet } from '../../../k8s/crds/account-set.ts'
 import type { AccountSecret } from '../kubernetes/account-secret.ts'
+import { decideClientTls } from './client-tls.ts'
+import type { TlsStatus } from './tls-status.ts'
 import type { DatabaseCache } from './database-cache.ts'
 import { type Item, isSettled, match } from './match.ts'
 import type { FindNeighbor } from './neighbors.ts'
@@ -26,6 +28,7 @@ export interface Watched {
 
 export interface Observed extends ObservedTeams {
   readonly items: readonly Item[]
+  readonly tlsStatus: TlsStatus
 }
 
 /**
@@ -42,11 +45,13 @@ export async function observe(
   const watchedAccounts = watched.secrets?.filter(({ team }) => team === undefined)
   const teamSecrets = await findTeamSecrets(services, watched)
   async function observeWith(set: AccountSet, secrets: readonly AccountSecret[]): Promise<Observed> {
-    const server = await databaseCache.reach(set, isRetry)
+    const reached = await databaseCache.reach(set, isRetry)
+    const { server, tlsStatus } = await decideClientTls(set, [...secrets, ...teamSecrets], reached)
     const findUsernameProblem = (name: string) => services.findUsernameProblem(set.spec.server.engine, name)
     return {
       set,
       server,
+      tlsStatus,
       teamSecrets,
       items: match({ set, secrets, forClients: server, findUsernameProblem }),
     }

@@ -186,7 +186,7 @@ async function reportResults(
   previous: AfterRemovals,
 ): Promise<Outcome> {
   const { set, answer, failures, searched, served, statuses } = previous
-  const found = collectFindings(previous, services.now())
+  const found = { ...collectFindings(previous, services.now()), ...observed.tlsStatus }
   const rows = rowsOf(found)
   const failure = failures.find((error) => !isConflict(error) || memory.retries >= QUIET_RETRIES)
   const problem = findProblem(observed, answer, failure, rows)

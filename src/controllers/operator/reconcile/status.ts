@@ -17,6 +17,7 @@ import type {
   TeamStatus,
   UserStatus,
 } from '../../../k8s/crds/account-set.ts'
+import { describeClientTls, pickTlsStatus, type TlsStatus } from './tls-status.ts'
 import { byCredential, type Served, type StatusByCredential } from './desired-state.ts'
 import type { Rejected } from './match.ts'
 import { shortenRepeatedWarnings } from './message-size.ts'
@@ -141,7 +142,7 @@ export interface KeptAddress {
 }
 
 /** The results of a reconciliation, apart from the conditions. */
-export interface Found {
+export interface Found extends TlsStatus {
   readonly users?: readonly UserStatus[]
   readonly teams?: readonly TeamStatus[]
   readonly strayUsers?: readonly StrayUser[]
@@ -166,7 +167,10 @@ export function nextStatus(
   const strayUsers = (found.strayUsers ?? []).map((user) => ({ ...user, message: tidy(user.message) }))
   const { removed, otherUsers, repairs = [], poolerAuth, replicas, adminIsSuperuser } = found
   const observedGeneration = set.metadata.generation
-  const summary = withKeptAddress(problem ?? summarize({ users, teams, strayUsers }), found.keptAddress)
+  const summary = withKeptAddress(
+    problem ?? summarize({ users, teams, strayUsers }, describeClientTls(set, found)),
+    found.keptAddress,
+  )
   const status = summary.reason === 'Applied' ? 'True' : 'False'
 
   function toCondition(
@@ -197,6 +201,7 @@ export function nextStatus(
     ...(poolerAuth && { poolerAuth: tidyPoolerAuth(poolerAuth) }),
     ...(replicas && { replicas: tidyReplicas(replicas) }),
     ...(adminIsSuperuser !== undefined && { adminIsSuperuser }),
+    ...pickTlsStatus(found),
     conditions: [toCondition('Ready', status), ...stalled, ...repeated],
   }
 }
@@ -250,7 +255,7 @@ function withKeptAddress(summary: Summary, kept: KeptAddress | undefined): Summa
   return { reason, message: `${kept.notice} ${message}` }
 }
 
-function summarize(found: Found): Summary {
+function summarize(found: Found, tlsNotice: string): Summary {
   const { users = [], teams = [] } = found
   const rows = rowsOf(found)
   const failed = rows.filter(({ state }) => state === 'Failed')
@@ -262,7 +267,7 @@ function summarize(found: Found): Summary {
   const applied = `the database has ${countOf(users.length, 'user')}${andTeams} of this AccountSet`
   const warned = rows.filter(({ warnings = [] }) => warnings.length > 0)
   const warning = warned.length > 0 ? `. Warning for ${quoteRarest(warned)}` : ''
-  return { reason: 'Applied', message: `${applied}${warning}` }
+  return { reason: 'Applied', message: `${applied}${tlsNotice}${warning}` }
 }
 
 /**

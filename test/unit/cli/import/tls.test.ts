@@ -1,8 +1,9 @@
-/** The warning about a generated key on which `--client-tls-mode` has no effect. */
+/** The `clientTLS` that `import` writes, and what it says about applications without verified TLS. */
 import { expect, test } from 'vitest'
 import { deployment, toEnv } from '../../../support/in-memory/import-world.ts'
 import { checkObjects } from '../../../support/processes/check.ts'
 import { HOST, importWith, loggedInAs, PASSWORD, postgresql, role } from './findings.ts'
+import { mysql } from './mysql-catalog.ts'
 
 const FOUND = postgresql([role('app')], ['app'])
 const VERIFY = ['--client-tls-mode=verify-full']
@@ -73,4 +74,39 @@ test.each([
   const { code, text, read } = await importWith(FOUND, objects, flags)
   expect([code, read('logins.yaml').length]).toEqual([0, 1])
   expect(text).not.toContain('has no effect')
+})
+
+test.each([
+  ['has no TLS option', web(), true],
+  ['only encrypts', web('?sslmode=require'), true],
+  ['has separate variables', loggedInAs('app'), true],
+  ['overrides PGSSLMODE', web('?sslmode=disable', { PGSSLMODE: 'verify-full' }), true],
+  ['verifies in its URI', web('?sslmode=verify-full'), false],
+  ['verifies with PGSSLMODE', web('', { PGSSLMODE: 'verify-ca' }), false],
+])(
+  'leaves TLS unspecified, and says whether an application that %s stays unverified',
+  async (_, objects, says) => {
+    const { spec, text } = await importWith(FOUND, objects)
+    expect(spec.server.clientTLS).toEqual({ mode: 'unspecified' })
+    expect(text.includes('for the Login shop/web-login does not verify the server')).toBe(says)
+  },
+)
+
+const onMariadb = (options = '', variables = {}) =>
+  deployment('shop/web', {
+    env: toEnv({ DATABASE_URL: `mysql://app:${PASSWORD}@${HOST}/shop${options}`, ...variables }),
+  })
+
+test.each([
+  ['a URI without TLS', onMariadb(), VERIFY, 1],
+  ['separate variables', loggedInAs('app'), VERIFY, 1],
+  ["libpq's variable", onMariadb('', { PGSSLMODE: 'require' }), VERIFY, 1],
+  ['a URI with TLS', onMariadb('?ssl=true'), VERIFY, 0],
+  ['a variable for TLS', onMariadb('', { DB_SSL: 'true' }), VERIFY, 0],
+  ['a pooler', onMariadb(), [...VERIFY, '--client-host=proxysql'], 0],
+  ['no client mode', onMariadb(), [], 0],
+])('on MariaDB, with %s, REQUIRE SSL locks no application out', async (_, objects, flags, exitCode) => {
+  const { code, stderr, files } = await importWith(mysql(), objects, flags)
+  expect([code, 'accountset.yaml' in files]).toEqual([exitCode, exitCode === 0])
+  expect(stderr.includes('the new users reject plaintext connections')).toBe(exitCode === 1)
 })

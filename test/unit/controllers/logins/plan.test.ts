@@ -13,6 +13,7 @@ import {
 import { REASONS } from '../../../../src/controllers/logins/status.ts'
 import { encodeData, toTimestamp } from '../../../../src/core/text.ts'
 import type { Secret } from '../../../../src/k8s/objects.ts'
+import type { Anything } from '../../../support/kube.ts'
 import {
   claimed,
   consumer,
@@ -584,8 +585,43 @@ describe('an account with a CA', () => {
     expect(planFor({ secret, accounts }).do).toBe('stop')
   })
 
-  test('the CA and the options are removed together with the mode', () => {
-    const step = planFor({ secret, accounts: [minted('a1', ADDRESS), unused('b')] })
-    expect(step).toEqual({ do: 'render', secret: secretOf('a1', ADDRESS) })
+  describe('after the mode is removed', () => {
+    const accounts = [minted('a1', ADDRESS), unused('b')]
+    const { secret: rendered } = planFor({ secret, accounts }) as { secret: Secret }
+    const mounting = (...files: string[]) => ({ uses: { variables: [['uri']], files, fixedFiles: [] } })
+
+    test('the URI loses its options at once, but the CA stays, also through a rotation', () => {
+      expect(rendered.data).toEqual({ ...secretOf('a1', ADDRESS).data, 'ca.crt': btoa('old') })
+      const rotating = { ...HOLDING, secret: withClaim(rendered, readClaim(claimed('b'))), hasRendered: true }
+      const step = planFor({ ...rotating, accounts: [minted('a1', ADDRESS), minted('b1', ADDRESS)] })
+      expect([step.do, textOf(step, 'ca.crt')]).toEqual(['deliver', 'old'])
+    })
+
+    test.each([
+      ['a pod mounts it', consumer('pod', 'a1', mounting('ca.crt'))],
+      ['a pod mounts the whole Secret', consumer('pod', 'a1', mounting('*'))],
+      ['a workload without pods has it in a variable', consumer('deployment', 'a1', takes('uri', 'ca.crt'))],
+    ])('the CA stays while %s', (_, user) => {
+      expect(summarize(planFor({ secret: rendered, accounts, consumers: [user] }))).toBe('Delivered')
+    })
+
+    test('the CA is removed once nothing may need it', () => {
+      const consumers = [consumer('deployment', 'a1', takes('*'))]
+      const step = planFor({ secret: rendered, accounts, consumers })
+      expect(step).toEqual({ do: 'render', secret: secretOf('a1', ADDRESS) })
+    })
+  })
+
+  test.each([
+    [{}, 'With its uri or jdbc-uri, a client cannot verify the server'],
+    [{ data: { uri: 'own' } }, 'With its jdbc-uri, a client'],
+    [{ caFile: '/db/ca.crt' }, undefined],
+  ])('with spec.secret %j, the status says %j', (fields, notice) => {
+    const given = { spec: { secret: fields }, accounts: [minted('a1', withCa('old')), unused('b')] }
+    const { state } = planFor({ ...given, secret, hasRendered: true }) as Anything
+    expect(state.reason).toBe('Delivered')
+    expect(state.message).toEqual(
+      notice ? expect.stringContaining(notice) : expect.not.stringContaining('caFile'),
+    )
   })
 })

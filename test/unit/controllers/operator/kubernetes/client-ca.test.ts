@@ -29,7 +29,7 @@ const tlsOf = (world: World) => readCredential(world.secret('jane'))?.view.spec.
 
 // biome-ignore format: one row on each line
 test.each([
-  [{}, { admin: first }, undefined],
+  [{}, { admin: KEY + first }, { mode: 'verify-full', ca: first }],
   [VERIFY, {}, { mode: 'verify-full' }],
   [VERIFY, { admin: KEY + first }, { mode: 'verify-full', ca: first }],
   [{ ...VERIFY, tls: { caSecret: 'ca' } }, { admin: first, ca: second }, { mode: 'verify-full', ca: second }],
@@ -53,9 +53,9 @@ test('a CA that changes only at its end is written again, and the password stays
   expect(world.server.passwords.get('jane')).toMatchObject({ verifier })
 })
 
-test('without clientTLS, both annotations are removed', async () => {
+test('with the mode unspecified, both annotations are removed', async () => {
   const world = await worldWith(VERIFY, { admin: first })
-  world.edit({ server: { ...world.set().spec.server, clientTLS: undefined } })
+  world.edit({ server: { ...world.set().spec.server, clientTLS: { mode: 'unspecified' } } })
   await world.reconcile()
   expect(tlsOf(world)).toBeUndefined()
 })
@@ -90,7 +90,7 @@ test("while the CA's Secret is missing, clients keep their CA, and revocation wo
 
 describe('a CA that is replaced before the server reloads', () => {
   const REJECTED = { reason: 'CertificateRefused', message: 'The certificate is not trusted.' } as const
-  const TUNNEL = { tunnel: { service: 'pg', port: 5432 } }
+  const TUNNEL = { tunnel: { service: 'pg', port: 5432 }, clientTLS: { mode: 'unspecified' } }
 
   async function replaceCa(world: World, secret = 'admin'): Promise<void> {
     world.store(secretWith(secret, { ...ADMIN, 'ca.crt': second }))
@@ -102,7 +102,7 @@ describe('a CA that is replaced before the server reloads', () => {
       key.endsWith('tls-ca') ? [value] : [],
     )
 
-  test.each([VERIFY, TUNNEL])('waits until the operator can connect, with %j', async (server) => {
+  test.each([{}, VERIFY, TUNNEL])('waits until the operator can connect, with %j', async (server) => {
     const world = await worldWith(server, { admin: first })
     world.edit({ teams: [{ name: 'analysts', maxTTL: '8h', memberOf: ['readers'] }] })
     world.mint('jane')

@@ -68,7 +68,7 @@ test('removing the field removes all its annotations', async () => {
 })
 
 test('a CA that is too large is reported, and clients still verify the server', async () => {
-  const world = await worldWith({}, SERVER_CA.repeat(100))
+  const world = await worldWith({ clientTLS: { mode: 'unspecified' } }, SERVER_CA.repeat(100))
   expect(tunnelOf(world)?.tls).toEqual({ mode: 'verify-full' })
   expect(world.ready().message).toContain(
     'for spec.server.tunnel, ca.crt in Secret "admin" has more than 16 KiB',

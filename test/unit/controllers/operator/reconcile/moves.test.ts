@@ -36,7 +36,7 @@ test('keeps every address, with its TLS and tunnel settings, until the new serve
     tunnel: { service: 'relay', port: 1 },
   })
   await world.startProcess()()
-  expect([ADDRESS, TLS_MODE, TUNNEL].map(world.published)).toEqual([OLD, undefined, undefined].map(forAll))
+  expect([ADDRESS, TLS_MODE, TUNNEL].map(world.published)).toEqual([OLD, 'verify-full', undefined].map(forAll))
   expect(world.ready()).toMatchObject({
     reason: 'Unreachable',
     message: expect.stringMatching(/pg\.db\.svc:5432\/app.*No such host/),
@@ -69,7 +69,7 @@ test('keeps the tunnel address when a pooler hides the change of host', async ()
 test('keeps the TLS settings while the admin Secret is unusable', async () => {
   const world = await start()
   await world.editServer({ host: 'new', adminSecret: 'missing', clientTLS: { mode: 'require' } })
-  expect(world.published(TLS_MODE)).toEqual(forAll(undefined))
+  expect(world.published(TLS_MODE)).toEqual(forAll('verify-full'))
 })
 
 test('publishes a TLS change for the same address even if the server is unreachable', async () => {

@@ -45,6 +45,7 @@ describe('account Secrets', () => {
     expect(metadata.annotations).toEqual({
       [`${PREFIX}/format`]: 'scram-sha-256',
       [`${PREFIX}/max-ttl`]: '1h',
+      [`${PREFIX}/tls-mode`]: 'verify-full',
       [`${PREFIX}/address`]: 'postgresql://pg.db.svc:5432/app',
     })
     expect(readDeclaration(world.secret('jane')).ok).toBe(true)

@@ -37,7 +37,7 @@ test('the manual explains every reason of the condition Ready', async () => {
 })
 
 test('Ready quotes a warning about one user before one that several share', () => {
-  const set = { metadata: { generation: 1 } } as AccountSet
+  const set = { metadata: { generation: 1 }, spec: { server: {} } } as AccountSet
   const users = [['a table'], ['a table'], ['a table', 'a setting']].map((warnings, index) => ({
     ...{ credential: `orders.u${index}`, username: `u${index}`, state: 'Applied' as const },
     warnings,

@@ -38,6 +38,7 @@ describe("a team's Secret", () => {
     // Without the annotation `format`, version 0.3.0 cannot mint it.
     expect(secret.metadata.annotations).toEqual({
       [`${KEY}team-owner`]: OWNER,
+      [`${KEY}tls-mode`]: 'verify-full',
       [`${KEY}team-format`]: 'scram-sha-256',
       [`${KEY}max-ttl`]: '8h',
       [`${KEY}require-reason`]: 'true',
