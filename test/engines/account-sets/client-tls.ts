@@ -70,7 +70,17 @@ export function testInheritedTls(kit: Kit): void {
   test('a new AccountSet that adopts a user with a password inherits no TLS', async () => {
     await kit.asAdmin(kit.createUser('tls_adopted', newPassword()))
     const set = await createSet(kit, INHERIT, [{ name: 'app', username: 'tls_adopted', adopt: true }])
-    expect([set.user('app').state, set.modeOf('app')]).toEqual(['Applied', undefined])
+    expect([set.modeOf('app'), set.set().status?.needsClientTLS]).toEqual([undefined, true])
+  })
+
+  test.each([
+    [UNSPECIFIED, undefined],
+    [INHERIT, 'verify-full'],
+  ])('a user that is adopted from an AccountSet with %j keeps its TLS', async (server, mode) => {
+    const former = await createSet(kit, server, [{ name: 'app' }])
+    await former.mint('app')
+    const set = await createSet(kit, INHERIT, [{ name: 'app', username: former.userOf('app'), adopt: true }])
+    expect([set.user('app').state, set.modeOf('app')]).toEqual(['Applied', mode])
   })
 }
 

@@ -214,7 +214,7 @@ export async function prepare(
   const connect: DatabaseServer['connect'] = (
     user,
     password,
-    { options: _, usesSocket, usesTls, ...more } = {},
+    { options: _, usesSocket, usesTls = !usesSocket, ...more } = {},
   ) => {
     const way = usesSocket ? { socketPath } : { host: HOST, port }
     return connectWith({

@@ -26,7 +26,7 @@ export interface ClientOptions {
   readonly options?: string
   /** MySQL and MariaDB: connect through the Unix socket. */
   readonly usesSocket?: boolean
-  /** MySQL and MariaDB: encrypt the connection. */
+  /** MySQL and MariaDB: encrypt the connection. The default, except through the socket. */
   readonly usesTls?: boolean
 }
 
@@ -40,7 +40,7 @@ export interface DatabaseServer {
   readonly authority: Authority
   /** Runs SQL as the superuser. */
   readonly asAdmin: Client['query']
-  /** Logs in without TLS. */
+  /** Logs in. On PostgreSQL, it uses no TLS. */
   readonly connect: (username: string, password: string, options?: ClientOptions) => Promise<Client>
   readonly startReplica: () => Promise<Replica>
   /** Dumps the whole server with pg_dumpall, mysqldump or mariadb-dump, and returns the file. The next dump replaces it. */

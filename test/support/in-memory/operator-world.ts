@@ -137,11 +137,7 @@ export function createWorld(
       labels: { team: 'shop' },
     },
     spec: {
-      server: {
-        ...{ engine: 'postgresql', adminSecret: 'admin', host: 'pg.db.svc', database: 'app' },
-        // The tests log in to a real server in plaintext.
-        ...(otherDatabase && { clientTLS: { mode: 'unspecified' } }),
-      },
+      server: { engine: 'postgresql', adminSecret: 'admin', host: 'pg.db.svc', database: 'app' },
       accounts,
     },
   }

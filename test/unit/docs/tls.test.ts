@@ -5,6 +5,7 @@ import { readAccountSet } from '../../../src/cli/check/account-set-manifest.ts'
 import { findRejections } from '../../../src/cli/shared/manifests/crd/validate.ts'
 import { render } from '../../../src/controllers/logins/secret/secret.ts'
 import { decodeData } from '../../../src/core/text.ts'
+import { inheritableTlsMode } from '../../../src/k8s/crds/client-tls.ts'
 import { codeOf } from '../../support/pages/code.ts'
 
 const accountSet = parse(codeOf('#tls-account-set'))
@@ -22,7 +23,7 @@ test('the pod gets the documented URI, and mounts the CA at the path in that URI
     {
       ...{ namespace: 'db', name: 'orders.web-a', id: '1', revision: 1, at: '', request: '' },
       ...{ isRolling: false, retiring: [], address: 'postgresql://orders.db.svc:5432/app' },
-      tls: { ...accountSet.spec.server.clientTLS, ca: 'the CA' },
+      tls: { mode: inheritableTlsMode(accountSet.spec.server) ?? 'disable', ca: 'the CA' },
     },
   )
   const { containers, volumes } = parse(codeOf('#tls-pod'))
