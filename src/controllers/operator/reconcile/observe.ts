@@ -2,12 +2,12 @@
 import type { AccountSet } from '../../../k8s/crds/account-set.ts'
 import type { AccountSecret } from '../kubernetes/account-secret.ts'
 import { decideClientTls } from './client-tls.ts'
-import type { TlsStatus } from './tls-status.ts'
 import type { DatabaseCache } from './database-cache.ts'
 import { type Item, isSettled, match } from './match.ts'
 import type { FindNeighbor } from './neighbors.ts'
 import type { OperatorServices } from './services.ts'
 import { areTeamsSettled, hasTeams, type ObservedTeams } from './teams/teams.ts'
+import type { TlsStatus } from './tls-status.ts'
 
 /** What the watches have seen. It may be out of date. */
 export interface Watched {

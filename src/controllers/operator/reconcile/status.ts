@@ -17,11 +17,11 @@ import type {
   TeamStatus,
   UserStatus,
 } from '../../../k8s/crds/account-set.ts'
-import { describeClientTls, pickTlsStatus, type TlsStatus } from './tls-status.ts'
 import { byCredential, type Served, type StatusByCredential } from './desired-state.ts'
 import type { Rejected } from './match.ts'
 import { shortenRepeatedWarnings } from './message-size.ts'
 import { describeRepeatedRepairs } from './repair-log.ts'
+import { describeClientTls, pickTlsStatus, type TlsStatus } from './tls-status.ts'
 
 /** Something that is wrong with the AccountSet as a whole. The message is safe to show. */
 export interface Problem {

@@ -36,7 +36,9 @@ test('keeps every address, with its TLS and tunnel settings, until the new serve
     tunnel: { service: 'relay', port: 1 },
   })
   await world.startProcess()()
-  expect([ADDRESS, TLS_MODE, TUNNEL].map(world.published)).toEqual([OLD, 'verify-full', undefined].map(forAll))
+  expect([ADDRESS, TLS_MODE, TUNNEL].map(world.published)).toEqual(
+    [OLD, 'verify-full', undefined].map(forAll),
+  )
   expect(world.ready()).toMatchObject({
     reason: 'Unreachable',
     message: expect.stringMatching(/pg\.db\.svc:5432\/app.*No such host/),
