@@ -35,7 +35,9 @@ async function start(world: World, { others = [] as readonly World[], canWatchSe
   const route =
     (method: keyof OperatorCluster) =>
     (...args: Anything[]) => {
-      const owner = others.find((other) => JSON.stringify(args[0]).includes(`"${other.set().metadata.name}`))
+      const owner = others.find((other) =>
+        JSON.stringify(args[0] ?? '').includes(`"${other.set().metadata.name}`),
+      )
       return Reflect.apply((owner ?? world).services.cluster[method], undefined, args)
     }
   const cluster: Anything = new Proxy({}, { get: (_, method: keyof OperatorCluster) => route(method) })
