@@ -109,7 +109,23 @@ describe('an AccountSet with', () =>
       ],
     ]),
     ['verify-ca', (c) => set(server(c), { tls: { mode: 'verify-ca' }, clientTLS: { mode: 'verify-ca' } })],
-    ['no clientTLS', (c) => delete server(c).clientTLS, /^error .* spec.server.clientTLS is not set/],
+    ['an inherited mode that verifies the server', (c) => delete server(c).clientTLS],
+    [
+      'an inherited mode that does not',
+      (c) => set(server(c), { tls: { mode: 'require' }, clientTLS: undefined }),
+      /^error .* the operator does not verify/,
+      /^error .* its clients are not told to verify/,
+    ],
+    [
+      'users that had passwords without TLS',
+      (c) => [delete server(c).clientTLS, set(accountSet(c).status, { needsClientTLS: true })],
+      /^error .* spec.server.clientTLS is not set/,
+    ],
+    [
+      'clientTLS.mode unspecified',
+      (c) => set(server(c), { clientTLS: { mode: 'unspecified' } }),
+      /^error .* spec.server.clientTLS.mode is unspecified/,
+    ],
     ...['127.0.0.1', 'localhost:5432', '[::1]:5432'].map(
       (host): Case => [
         `a proxy at ${host}`,
