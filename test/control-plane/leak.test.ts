@@ -184,7 +184,10 @@ describe.each(SERVERS)('on $engine', (kind) => {
       apiVersion: API_VERSION,
       kind: 'Login',
       metadata: { name: 'orders' },
-      spec: { credentials: { namespace: db, names: ['orders.web-a', 'orders.web-b'] } },
+      spec: {
+        credentials: { namespace: db, names: ['orders.web-a', 'orders.web-b'] },
+        secret: { caFile: '/etc/database/ca.crt' },
+      },
     })
     await loginReaches('Delivered')
   })
