@@ -6,6 +6,7 @@ import type { Cause, Failure } from '../core/failure.ts'
 import { isObject, listAt, own, textAt } from '../core/json.ts'
 import { cutBytes } from '../core/text.ts'
 import type { HelmRelease } from '../k8s/objects.ts'
+import { isAdministrator } from './administrators.ts'
 import {
   type CredentialRules,
   countTenants,
@@ -24,6 +25,8 @@ export interface Declarations {
   readonly malformed: readonly Malformed[]
   /** The usernames of platform accounts that the tenant declares too. They stay platform accounts. */
   readonly reserved?: readonly string[]
+  /** The tenant's usernames that name the engine's built-in administrator, although no `Static` source does. */
+  readonly administrators?: readonly string[]
   /** Problems that make the whole result unreliable. */
   readonly causes: readonly Cause[]
   /** The failure of a source, if the release is not at fault. It is also listed in `causes`. */
@@ -49,17 +52,12 @@ export async function resolveDeclared(rules: CredentialRules, release: HelmRelea
     ? await Promise.all(sources.map((source) => source.resolve({ values, schema, metadata })))
     : [wrongType('', 'a map', values)]
 
-  const byUsername = new Map<string, Declared>()
-  const chosenByTenant = new Set<string>()
-  for (const [index, answer] of answers.entries()) {
-    for (const account of answer.ok ? answer.value.accounts : []) {
-      if (byUsername.get(account.username)?.owner !== 'platform') byUsername.set(account.username, account)
-      if (account.owner === 'tenant' && sources[index]?.kind !== 'Static')
-        chosenByTenant.add(account.username)
-    }
-  }
+  const { byUsername, chosenByTenant, fixed } = merge(sources, answers)
   const all = [...byUsername.values()]
   const reserved = all.filter(({ username, owner }) => owner === 'platform' && chosenByTenant.has(username))
+  const administrators = [...chosenByTenant].filter(
+    (username) => !fixed.has(username) && isAdministrator(username, rules.format),
+  )
   const badEntries = answers.flatMap((answer) => (answer.ok ? answer.value.malformed : []))
   const badNames = all.flatMap(({ username }) => malformedName(username))
   for (const { username = '' } of badNames) byUsername.delete(username)
@@ -73,10 +71,27 @@ export async function resolveDeclared(rules: CredentialRules, release: HelmRelea
     malformed: [...badEntries, ...badNames],
     causes,
     ...(reserved.length > 0 && { reserved: reserved.map(({ username }) => username) }),
+    ...(administrators.length > 0 && { administrators }),
     ...(failure && { failure }),
     complete: causes.length + badEntries.length + badNames.length === 0,
     valuesFrom: referencesOf(release),
   }
+}
+
+/** Merges the sources' accounts. A username is chosen by the tenant or fixed by the definition, and can be both. */
+function merge(sources: CredentialRules['sources'], answers: readonly Resolved[]) {
+  const byUsername = new Map<string, Declared>()
+  const chosenByTenant = new Set<string>()
+  const fixed = new Set<string>()
+  for (const [index, answer] of answers.entries()) {
+    for (const account of answer.ok ? answer.value.accounts : []) {
+      if (byUsername.get(account.username)?.owner !== 'platform') byUsername.set(account.username, account)
+      const isChosen = account.owner === 'tenant' && sources[index]?.kind !== 'Static'
+      const usernames = isChosen ? chosenByTenant : fixed
+      usernames.add(account.username)
+    }
+  }
+  return { byUsername, chosenByTenant, fixed }
 }
 
 const TOO_MANY: Cause = {

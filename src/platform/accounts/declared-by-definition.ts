@@ -10,7 +10,13 @@ import type { HelmRelease, StoredSecret } from '../../k8s/objects.ts'
 import { findChartNameProblems } from './chart-names.ts'
 import type { ReleaseWithRules, SecretReader } from './legacy.ts'
 import { regardingApplication, regardingRelease } from './regarding.ts'
-import { findAccount, isPlatformAccount, ownUsername } from './release-accounts.ts'
+import {
+  administratorCause,
+  findAccount,
+  isPlatformAccount,
+  namesAdministrator,
+  ownUsername,
+} from './release-accounts.ts'
 import { describeCause } from './release-problems.ts'
 import { changedSecret, classifySecret, newSecret } from './release-secret.ts'
 import { checkAccountUse } from './unused-accounts.ts'
@@ -36,15 +42,30 @@ export async function declaredByDefinition(
   const found = findAccount(declared, name)
   if (found.ok) {
     const { username } = found.value
+    const account = buildAccount(served, username, secret)
+    if (!isRevoke && namesAdministrator(declared, username) && !isEstablished(account)) {
+      const causes = [administratorCause(username)]
+      return fail({ reason: 'account_invalid', name: toCredentialName(name), causes })
+    }
     const named = { username, name, secretName: toSecretName(name) }
     const checkUse = (signal: AbortSignal) => checkAccountUse(kube, served, named, { isRevoke, signal })
-    return ifDeliverable(served, { ...buildAccount(served, username, secret), checkUse }, isRevoke)
+    return ifDeliverable(served, { ...account, checkUse }, isRevoke)
   }
   if (!isRevoke || isPlatformAccount(declared, name)) return found
   // A Secret made for another kind needs that kind's format.
   if (textAt(secret, 'metadata', 'labels', KIND_LABEL) !== application.kind) return found
   const username = secret && ownUsername(secret, name, release)
   return username === undefined ? found : ok(buildAccount(served, username, secret, true))
+}
+
+/**
+ * Whether the account has been seeded, converted or minted. A Secret alone does not prove that, because a revocation
+ * creates a missing one.
+ */
+function isEstablished({ existing }: Account): boolean {
+  if (existing.is !== 'ours') return false
+  const { origin, history } = existing.record
+  return origin !== 'Revoked' || history.some(({ operation }) => operation !== 'Revoke')
 }
 
 /**

@@ -91,18 +91,43 @@ function problemOf(name: CredentialName, usernames: readonly string[], hasPlatfo
 }
 
 /**
- * Returns a problem for each username in the values that is reserved for a platform account. This is separate from
- * `nameAccounts`, because a sync has nothing to report about a release that already has such a user.
+ * Returns a problem for each username in the values that is reserved for a platform account or the engine's
+ * administrator. This is separate from `nameAccounts`, because a sync has nothing to report about a release that
+ * already has such a user.
  */
-export const reservedNames = ({ reserved = [] }: Declarations): readonly NameProblem[] =>
-  reserved.map((username) => ({
+export const reservedNames = ({
+  reserved = [],
+  administrators = [],
+}: Declarations): readonly NameProblem[] => [
+  ...reserved.map(
+    (username): NameProblem => ({
+      usernames: [username],
+      cause: {
+        reason: 'FieldValueInvalid',
+        field: 'spec.values',
+        message: `the username ${JSON.stringify(username)} is reserved for a platform account: remove the key from the values, and give a separate user another name`,
+      },
+    }),
+  ),
+  ...administrators.map((username) => ({
     usernames: [username],
-    cause: {
-      reason: 'FieldValueInvalid',
-      field: 'spec.values',
-      message: `the username ${JSON.stringify(username)} is reserved for a platform account: remove the key from the values, and give a separate user another name`,
-    },
-  }))
+    cause: administratorCause(username),
+    dependsOnChart: true,
+  })),
+]
+
+/**
+ * Whether a tenant has given a user the name of the engine's administrator. Such an account keeps working if it has a
+ * Secret, but gets no first password.
+ */
+export const namesAdministrator = ({ administrators = [] }: Declarations, username: string): boolean =>
+  administrators.includes(username)
+
+export const administratorCause = (username: string): Cause => ({
+  reason: 'FieldValueInvalid',
+  field: 'spec.values',
+  message: `the username ${JSON.stringify(username)} is reserved for the engine's built-in administrator: choose another name, or ask the platform's administrator to declare it in the definition with a Static source`,
+})
 
 /**
  * Finds the tenant account behind a Credential's name. Platform accounts are reported as not found. If any

@@ -47,9 +47,11 @@ export function findReleaseProblems(
   const { accounts, problems } = nameAccounts(declared, release.metadata.name)
   return [
     ...declared.causes.map((cause) => ({ usernames: [], cause: asWritten(cause) })),
-    ...[...problems, ...reservedNames(declared)].map(({ usernames, cause }) => {
-      const place = usernames.map((username) => places.get(username)).find((field) => field !== undefined)
-      return { usernames, cause: asWritten(cause, place) }
+    ...[...problems, ...reservedNames(declared)].map((each) => {
+      const place = each.usernames
+        .map((username) => places.get(username))
+        .find((field) => field !== undefined)
+      return { ...each, cause: asWritten(each.cause, place) }
     }),
     ...findChartNameProblems(rules, release, accounts).map((each) => ({
       ...each,

@@ -18,7 +18,13 @@ import { mayBeKnown } from '../../credentials/secret/origin.ts'
 import { readRecord } from '../../credentials/secret/record.ts'
 import type { Declarations } from '../../definitions/resolve.ts'
 import type { StoredSecret } from '../../k8s/objects.ts'
-import { type NamedAccount, nameAccounts, ownUsername } from '../accounts/release-accounts.ts'
+import {
+  administratorCause,
+  type NamedAccount,
+  nameAccounts,
+  namesAdministrator,
+  ownUsername,
+} from '../accounts/release-accounts.ts'
 import { listAccountEntries } from '../accounts/release-problems.ts'
 import {
   classifySecret,
@@ -115,8 +121,10 @@ async function wiringSteps(accounts: readonly NamedAccount[], { release, rules }
 function stepsFor(account: NamedAccount, input: PlanInput): readonly SyncStep[] {
   const { release, secrets } = input
   const existing = classifySecret(secrets.get(account.secretName), account.username, release.metadata.uid)
+  const isAdministrator = namesAdministrator(input.declared, account.username)
   switch (existing.is) {
     case 'absent':
+      if (isAdministrator) return [rejected(administratorCause(account.username))]
       return [maySeed(account, input) ? { do: 'seed', account } : warn({ is: 'missing', account })]
     case 'foreign':
       return [warn({ is: 'foreign', account, why: existing.why })]
@@ -124,7 +132,8 @@ function stepsFor(account: NamedAccount, input: PlanInput): readonly SyncStep[] 
       if (isTerminating(existing.secret)) return [warn({ is: 'leftover', account })]
       // Keep the seed of another create with this name: the chart may already have rendered its value.
       if (isAbandonedSeed(existing, account, input)) return [{ do: 'adopt', account, existing }]
-      if (mayBeKnown(existing.secret) || wasDeployed(release)) return [warn({ is: 'leftover', account })]
+      if (mayBeKnown(existing.secret) || wasDeployed(release) || isAdministrator)
+        return [warn({ is: 'leftover', account })]
       return [{ do: 'replace', account, existing }]
     case 'ours':
       return stepsForOurs(account, existing, input)

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest'
 import type { Contract } from '../contract.ts'
-import { createSyncing } from '../syncing.ts'
+import { countsIn, createSyncing } from '../syncing.ts'
 import type { Tenant } from '../tenant.ts'
 import { define } from './definitions.ts'
 
@@ -46,6 +46,50 @@ export function sources(context: Contract): void {
           message: 'must be a list of users, and is a map',
         },
       ])
+    })
+  })
+
+  describe("a user with the name of the engine's administrator", () => {
+    const USERS = { kind: 'ValuesMap', path: 'users' }
+    const VALUES = { users: { default: {}, web: {} } }
+
+    test('is neither seeded nor minted, not even after a revocation', async () => {
+      const acme = await createSyncing(context)
+      const { kind } = await withAccounts(acme, USERS)
+      await acme.release(kind, 'one', VALUES)
+      expect(countsIn((await acme.sync('one')).body)).toEqual({ Created: 1, Warnings: 1 })
+      const { status, body } = await acme.mint('one.default')
+      expect([status, body.message]).toEqual([422, expect.stringContaining('built-in administrator')])
+      expect(await acme.secret('one.default')).toBeUndefined()
+
+      expect((await acme.revoke('one.default')).status).toBe(201)
+      expect((await acme.mint('one.default')).status).toBe(422)
+      expect((await acme.mint('one.web')).status).toBe(201)
+    })
+
+    test('is minted if the definition declares it', async () => {
+      const acme = await tenant()
+      const { kind } = await withAccounts(acme, USERS, { kind: 'Static', name: 'default' })
+      await acme.release(kind, 'one', VALUES)
+      expect((await acme.mint('one.default')).status).toBe(201)
+    })
+
+    test('keeps working if it already has a password', async () => {
+      const acme = await createSyncing(context)
+      const { kind } = await withAccounts(acme, USERS)
+      await acme.release(kind, 'one', VALUES)
+      await acme.mint('one.web')
+      const { type, data, metadata } = await acme.secret('one.web')
+      const { labels, annotations, ownerReferences } = metadata
+      await acme.admin.create(`/api/v1/namespaces/${acme.namespace}/secrets`, {
+        apiVersion: 'v1',
+        kind: 'Secret',
+        type,
+        metadata: { name: 'one.default.account', labels, annotations, ownerReferences },
+        data: { ...data, username: btoa('default') },
+      })
+      expect(countsIn((await acme.sync('one')).body)).toEqual({})
+      for (const call of [acme.revoke, acme.mint]) expect((await call('one.default')).status).toBe(201)
     })
   })
 

@@ -11,7 +11,7 @@ import { MAX_ACCOUNTS } from '../../../definitions/rules.ts'
 import type { KubeCallOptions } from '../../../k8s/kube.ts'
 import type { HelmRelease } from '../../../k8s/objects.ts'
 import { findPlacementProblems } from '../../accounts/chart-names.ts'
-import { type NamedAccount, nameAccounts } from '../../accounts/release-accounts.ts'
+import { type NamedAccount, nameAccounts, namesAdministrator } from '../../accounts/release-accounts.ts'
 import { describeCause, findReleaseProblems, type Problem, ratchet } from '../../accounts/release-problems.ts'
 import type { AuthoredOptions } from '../carry-out.ts'
 import { readExistingSecrets } from '../existing-secrets.ts'
@@ -100,7 +100,8 @@ async function admitCreate(services: AdmissionServices, review: AdmissionRequest
   if (accounts.length === 0) return ALLOWED
   // Mutating webhooks run before the UID is assigned, and the Secret needs it to identify its release.
   if (release.metadata.uid === '') return denyAsForbidden([WITHOUT_UID])
-  const seeded = await seedAccounts(services, { ...served.value, isStored: false }, accounts, options)
+  const toSeed = accounts.filter(({ username }) => !namesAdministrator(declared, username))
+  const seeded = await seedAccounts(services, { ...served.value, isStored: false }, toSeed, options)
   return { ...seeded, warnings: [...problems.map(({ cause }) => describeCause(cause)), ...seeded.warnings] }
 }
 

@@ -124,7 +124,7 @@ test.each(['a\u212ab', 'a\u0130b'])(
 )
 
 describe('a username that the engine reserves', () => {
-  const NAMES = ['pg_a', 'public', 'none', 'cnpg_a', 'streaming_replica', 'PG_b', 'publicist', 'postgres']
+  const NAMES = ['pg_a', 'public', 'none', 'cnpg_a', 'streaming_replica', 'PG_b', 'publicist']
 
   test.each([
     ['scram-sha-256', { 'cnpg.io/reload': 'true' }, NAMES.slice(0, 5)],
