@@ -15,7 +15,7 @@ import { type Followed, follow } from '../support/pages/follow.ts'
 import { accepts } from '../support/passwords/verify.ts'
 import { command } from '../support/processes/command.ts'
 import { wiringOf } from '../support/samples/wiring.ts'
-import { releasePath, statusOf } from './convert-flux.ts'
+import { releasePath, statusOf, storeRevision } from './convert-flux.ts'
 import { type Run, startPart } from './convert-place.ts'
 
 const TENANT = 'tenant-acme'
@@ -53,7 +53,9 @@ describe('docs/platform/converting-applications.md', () => {
   /** For Flux. */
   async function deployed(release: string, chartVersion: string, version: number): Promise<void> {
     const path = releasePath({ namespace: TENANT, name: release })
-    await adminOf(plane.adminFetch).change(`${path}/status`, (object) => {
+    const admin = adminOf(plane.adminFetch)
+    if (version > 1) await storeRevision(admin, await admin.get(path), version)
+    await admin.change(`${path}/status`, (object) => {
       object.status = {
         ...statusOf({ namespace: TENANT, name: release }, chartVersion, version),
         observedGeneration: object.metadata.generation,

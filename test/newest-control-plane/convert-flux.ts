@@ -1,5 +1,6 @@
 import { forEachLimited } from '../../src/core/concurrency.ts'
 import type { Admin, Anything } from '../support/kube.ts'
+import { newChartRevision, revisionSecret } from '../support/samples/helm-revision.ts'
 import type { FleetRelease } from './convert-fleet.ts'
 
 export const OLD = '1.0.0'
@@ -60,6 +61,7 @@ export function startFlux(admin: Admin, fleet: readonly FleetRelease[]): Flux {
       await render(of)
       applied.set(path, JSON.stringify(spec.values))
       Object.assign(next, upgraded(of, status, token))
+      if (chartOf(of) === NEW) await storeRevision(admin, object, next.history[0].version)
     }
     const isSame = JSON.stringify(next) === JSON.stringify(status)
     if (!isSame) {
@@ -149,6 +151,14 @@ export function startFlux(admin: Admin, fleet: readonly FleetRelease[]): Flux {
       return running
     },
   }
+}
+
+/** Stores a revision of the new chart, as Helm does, unless an earlier attempt has. */
+export async function storeRevision(admin: Admin, release: Anything, version: number): Promise<void> {
+  const { name, namespace } = release.metadata
+  const secret = revisionSecret(name, version, newChartRevision(release))
+  const secrets = `/api/v1/namespaces/${namespace}/secrets`
+  if (!(await admin.find(`${secrets}/${secret.metadata.name}`))) await admin.create(secrets, secret)
 }
 
 /** What Flux says of a release that it has upgraded. */

@@ -28,7 +28,11 @@ export async function stateOf(admin: Admin, fleet: readonly FleetRelease[]): Pro
   return {
     releases: keyed(releases.items, releaseState),
     secrets: keyed(
-      secrets.items.filter(({ metadata }: Anything) => metadata.namespace.startsWith('tenant-')),
+      // The number of Helm's revisions depends on when a run was interrupted.
+      secrets.items.filter(
+        ({ metadata }: Anything) =>
+          metadata.namespace.startsWith('tenant-') && !metadata.name.startsWith('sh.helm.release.'),
+      ),
       (secret) => secretState(secret, byRelease),
     ),
     record: Object.fromEntries(

@@ -19,7 +19,7 @@ import { succeed } from '../support/processes/command.ts'
 import { ROOT } from '../support/root.ts'
 import { wiringOf } from '../support/samples/wiring.ts'
 import { program } from '../support/tools/programs.ts'
-import { statusOf } from './convert-flux.ts'
+import { statusOf, storeRevision } from './convert-flux.ts'
 import { startPart } from './convert-place.ts'
 import { type Installation, installApiService, installWorker } from './installations.ts'
 
@@ -302,7 +302,10 @@ describe.each([
     }
     await interruptAndRepeat('hook', /^POST .*\/secrets$/, expectOne('.web.account'))
     // The switch: a new chart, and a definition that no longer shows the legacy Secret to tenants.
-    for (const name of names) await deploy(name, 2)
+    for (const name of names) {
+      await storeRevision(acme.admin, await acme.admin.get(`${releases()}/${name}`), 2)
+      await deploy(name, 2)
+    }
     await acme.admin.change(
       '/apis/cozystack.io/v1alpha1/applicationdefinitions/postgres',
       ({ spec }) => delete spec.secrets,

@@ -22,7 +22,7 @@ import { dropStaleMark, isMarked, isSuspendedElsewhere, resume } from './rotate/
 import type { ReleaseReport } from './run.ts'
 import { isTransient, type JobServices, MAX_ATTEMPTS } from './services.ts'
 import { quoteName, type Skip, skip, skipRelease } from './skip-causes.ts'
-import { findObstacle, hasSwitched, notSwitched } from './switched.ts'
+import { type ChartTrust, findObstacle, hasSwitched, notSwitched } from './switched.ts'
 
 /** A recorded release, and what the job remembers about it from one poll to the next. */
 export interface Task extends ReleaseName {
@@ -38,6 +38,8 @@ export interface PollOptions {
   readonly kinds: readonly ConvertedKind[]
   /** The username to record in the history. */
   readonly by: string
+  /** The release that the administrator has named, and so vouches for. */
+  readonly release?: string | undefined
   readonly dryRun: boolean
   readonly timeoutMs: number
   /** Stops waiting, but does not cancel a call in progress. */
@@ -149,13 +151,16 @@ async function convert(
   const declared = await resolveDeclared(kind.rules, release)
   const converted = new Set(report.accounts.map(({ username }) => username))
   const { checked } = conversion.value
-  return clearAndRotate(services, { ...target, declared, converted, checked, recorded }, report, options)
+  // An earlier run has already accepted the chart of a release that it has finished, or has begun to rotate.
+  const trustsVersion = options.release === task.release || recorded.done !== undefined || isMarked(release)
+  const switched = { ...target, declared, converted, checked, recorded, trustsVersion }
+  return clearAndRotate(services, switched, report, options)
 }
 
 /** Removes plaintext passwords, and rotates the platform passwords that tenants could read. */
 async function clearAndRotate(
   services: JobServices,
-  target: ConvertedTarget & Pick<Task, 'recorded'>,
+  target: ConvertedTarget & ChartTrust & Pick<Task, 'recorded'>,
   converted: JobReport,
   { timeoutMs, signal }: PollOptions,
 ): Promise<Progress> {

@@ -33,7 +33,7 @@ import {
 import type { JobServices } from './services.ts'
 import { isHookCause } from './skip-causes.ts'
 
-export interface JobOptions extends RunOptions {
+export interface JobOptions extends RunOptions, Pick<PollOptions, 'release'> {
   /** The definitions from files. A kind without a file uses the cluster's definition. */
   readonly files: readonly FileDefinition[]
   readonly hosts: Webhooks['hosts']
@@ -44,7 +44,7 @@ export interface JobOptions extends RunOptions {
 export interface JobResult extends RunResult<JobReport> {
   /** Releases that an earlier run finished. */
   readonly doneBefore: number
-  /** Unfinished releases in other namespaces. */
+  /** Unfinished releases that the options do not select. */
   readonly elsewhere: number
   /** All skips in the record, including those of other namespaces. */
   readonly skipped: readonly ReleaseSkip[]
@@ -60,7 +60,7 @@ export async function runConversionJob(
   services: JobServices,
   options: JobOptions,
 ): Promise<JobResult | RunFailure> {
-  const { signal, dryRun, namespace } = options
+  const { signal, dryRun, namespace, release } = options
   const cannot = (what: string, { failure }: Failed) =>
     signal.aborted ? { ...NOT_STARTED, doneBefore: 0, elsewhere: 0, skipped: [] } : failedTo(what, failure)
   const self = await services.kube.whoAmI({ signal })
@@ -72,7 +72,9 @@ export async function runConversionJob(
   if (!inCluster.ok) return cannot('list the definitions', inCluster)
 
   const all = [...record.value.releases].map(([key, recorded]) => ({ ...releaseOfKey(key), recorded }))
-  const chosen = all.filter((each) => namespace === undefined || each.namespace === namespace)
+  const chosen = all.filter(
+    (each) => each.namespace === (namespace ?? each.namespace) && each.release === (release ?? each.release),
+  )
   const todo = chosen.filter(isOpen)
   const recordedKinds = new Set(todo.map(({ recorded }) => recorded.kind))
   const kinds = kindsOfRecord(recordedKinds, options.files, inCluster.value, options.hosts)

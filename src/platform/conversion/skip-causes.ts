@@ -93,6 +93,10 @@ export const CAUSES = {
     what: 'the release is not Ready on a new chart that reads the account Secrets',
     hint: 'give it a chart that reads the account Secrets, or see why Flux has not upgraded it, then run the job again',
   },
+  ChartUnchecked: {
+    what: "Helm's stored revision is missing or cannot be decoded, so the deployed chart may still need the passwords",
+    hint: 'check that the chart reads the account Secrets, then run the job for this release alone, with --namespace and --release',
+  },
   StillTenantReadable: {
     what: 'tenants can still read the Secret with the passwords',
     hint: 'take this Secret out of spec.secrets.include in the definition and out of the Roles of the chart, then run the job again; a label that the chart does not render as "false" stays until kubectl label --overwrite',
@@ -124,6 +128,7 @@ export type CauseName = keyof typeof CAUSES
 const JOB_CAUSES: ReadonlySet<CauseName> = new Set<CauseName>([
   'DefinitionMissing',
   'NotSwitched',
+  'ChartUnchecked',
   'StillTenantReadable',
   'SuspendedElsewhere',
   'RotationFailed',

@@ -40,10 +40,15 @@ function describeProgress(release: HelmRelease): string {
   return `, but Flux has not finished reconciling generation ${release.metadata.generation}`
 }
 
+export interface ChartTrust {
+  /** Whether the new chart version is enough if the deployed chart cannot be checked. */
+  readonly trustsVersion: boolean
+}
+
 /** Returns a skip if the release is on a new chart version, but its plaintext passwords must stay for now. */
 export async function findObstacle(
   services: ConvertServices,
-  target: ConvertedTarget,
+  target: ConvertedTarget & ChartTrust,
   secrets: readonly StoredSecret[],
 ): Promise<Result<Skip | undefined>> {
   const { name } = target.release.metadata
@@ -56,9 +61,11 @@ export async function findObstacle(
   const isNewChart = await usesAccounts(services, target, accounts)
   if (!isNewChart.ok) return isNewChart
   if (isNewChart.value === false) return ok(skipRelease('NotSwitched', name, OLD_CHART))
-  // Without Helm's record, trust the new version only if the platform has also declared the accounts.
-  if (isNewChart.value === undefined && target.isOnlyInFile)
-    return ok(skipRelease('NotWired', name, `only a file declares those of ${target.kind}`))
+  if (isNewChart.value === undefined) {
+    if (target.isOnlyInFile)
+      return ok(skipRelease('NotWired', name, `only a file declares those of ${target.kind}`))
+    if (!target.trustsVersion) return ok(skipRelease('ChartUnchecked', name))
+  }
 
   return stillReadable(services, secrets, target.release)
 }

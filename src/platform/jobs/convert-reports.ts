@@ -59,10 +59,7 @@ export function jobReport(result: JobResult, { dryRun, namespace }: RunOptions):
     [sum(({ skips }) => skips.length > 0), 'releases left out, fully or partly'],
   ]
   if (namespace !== undefined) {
-    summary.push([
-      elsewhere,
-      'recorded releases of other namespaces that are not done, and were not looked at',
-    ])
+    summary.push([elsewhere, 'other recorded releases that are not done, and were not looked at'])
   }
   return {
     json: {

@@ -37,7 +37,7 @@ export const convertHook: Subcommand = async (services, output, options) => {
  * skipped.
  */
 export const convertJob: Subcommand = async (services, output, options) => {
-  const { namespace, dryRun } = options
+  const { namespace, release, dryRun } = options
   const result = await runConversionJob(services, options)
   if (!('releases' in result)) return describeRunFailure(result, services)
   const { is, releases, total, doneBefore, skipped } = result
@@ -45,9 +45,10 @@ export const convertJob: Subcommand = async (services, output, options) => {
   output.log('info', 'conversion_end', { part: 'job', is, dryRun, ...counts })
   output.report(jobReport(result, options))
   if (is === 'interrupted') return describeInterruption(result)
-  // A mistyped namespace would look like success. Only warn, because a platform may have nothing to convert.
+  // A mistyped name would look like success. Only warn, because a platform may have nothing to convert.
   if (total + doneBefore === 0) {
-    const nothing = namespace === undefined ? 'nothing' : `nothing of namespace ${namespace}`
+    const chosen = release === undefined ? `namespace ${namespace}` : `release ${namespace}/${release}`
+    const nothing = namespace === undefined ? 'nothing' : `nothing of ${chosen}`
     output.printError(
       `${nothing} is recorded in namespace ${services.platformNamespace}: has the hook run there?`,
     )

@@ -17,6 +17,7 @@ import { createSandbox } from '../../../src/sandbox/sandbox.ts'
 import { releaseOf } from '../../contract/tenant.ts'
 import { exampleDefinitions } from '../backends/manifests.ts'
 import { type Anything, adminOf, decode } from '../kube.ts'
+import { newChartRevision, revisionSecret } from '../samples/helm-revision.ts'
 import { wiringOf } from '../samples/wiring.ts'
 import { type FakeEngine, nativeHash, primaryPod, runClient, setHash } from './fake-mariadb.ts'
 
@@ -298,7 +299,9 @@ export class Cluster {
     const isBehind =
       history[0]?.chartVersion !== chartVersion || status.observedGeneration !== observedGeneration
     if (!spec.suspend && (isForced || isBehind)) {
-      history.unshift({ version: history.length + 1, status: 'deployed', chartVersion })
+      const version = history.length + 1
+      history.unshift({ name, version, status: 'deployed', chartVersion })
+      if (chartVersion !== '1.0.0') await this.storeRevision({ metadata, spec }, version)
       // ClickHouse's chart passes the password of `backup` to the engine.
       const engine = this.engines[name]
       const backup = engine && (await this.legacy(name))?.backup
@@ -308,6 +311,19 @@ export class Cluster {
     await this.patch(`${FLUX}/namespaces/${namespace}/helmreleases/${name}/status`, {
       status: { observedGeneration, lastHandledReconcileAt: token, conditions, history },
     })
+  }
+
+  /** Replaces what Helm has stored for a revision, by default with a chart that reads the account Secrets. */
+  async storeRevision(
+    release: Anything,
+    version: number,
+    revision: object | string = newChartRevision(release),
+  ) {
+    const { name, namespace } = release.metadata
+    const secret = revisionSecret(name, version, revision)
+    const path = `${SECRETS.replace(TENANT, namespace)}/${secret.metadata.name}`
+    if (await this.admin.find(path)) await this.admin.remove(path)
+    await this.createSecret(secret, namespace)
   }
 
   patch = (path: string, patch: object) =>

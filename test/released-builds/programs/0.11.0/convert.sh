@@ -17,5 +17,7 @@ expect 1 NotSwitched convert job --dry-run -o json
 # The platform switches the chart, and hides the old Secret from tenants.
 edit "$HELM_RELEASES/postgres-orders/status" '.status |= (.history[0].chartVersion = "2.0.0" | (., .conditions[]).observedGeneration = 2)'
 edit "$KUBE/apis/cozystack.io/v1alpha1/applicationdefinitions/postgres" 'del(.spec.secrets)'
+revision=$(printf '{"manifest":"name: postgres-orders.web.account"}' | gzip | base64 | tr -d '\n')
+http 201 root "$SECRETS" --json '{"metadata":{"name":"sh.helm.release.v1.postgres-orders.v1"},"stringData":{"release":"'"$revision"'"}}'
 expect 0 '' convert job --definitions definitions.yaml --deadline 20 -o json
 holds '.releases[0].keys | sort == ["report", "web"]'

@@ -34,11 +34,12 @@ async function beforeJob(): Promise<Cluster> {
   return cluster
 }
 
-/** Checks the rotations, and returns every object without UIDs, times, versions and new passwords. */
+/** Checks the rotations, and returns every object without UIDs, times, versions, Helm's revisions and new passwords. */
 async function endState(cluster: Cluster): Promise<readonly string[]> {
   for (const name of Object.keys(cluster.engines)) await cluster.expectRotatedOnce(name)
   const varies = /^(resourceVersion|generation|managedFields|status|root|backup)$/
   return Object.values(await cluster.snapshot())
+    .filter(({ metadata }) => !metadata.name.startsWith('sh.helm.release.'))
     .map((each) => each.note ?? JSON.stringify(each, (key, value) => (varies.test(key) ? '' : value)))
     .map((text) => text.replace(/\w{8}(-\w{4}){3}-\w{12}|2026-[\w:-]+/g, ''))
     .sort()

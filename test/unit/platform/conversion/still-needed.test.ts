@@ -1,5 +1,4 @@
 /** The job deletes no plaintext that a chart, or an account without a verifier of it, still needs. */
-import { gzipSync } from 'node:zlib'
 import { beforeEach, describe, expect, test } from 'vitest'
 import { DEFINITION_ANNOTATION } from '../../../../src/definitions/block.ts'
 import {
@@ -60,12 +59,11 @@ describe('a new chart version', () => {
   /** Stores the deployed revision as Helm does. */
   async function deploy(name: string, revision: object | string, namespace = TENANT) {
     const [newest] = (await cluster.release(name)).status.history
-    await cluster.patchStatus(name, { storageNamespace: namespace, history: [{ ...newest, name }] })
-    const release =
-      typeof revision === 'string' ? revision : gzipSync(JSON.stringify(revision)).toString('base64')
-    const metadata = { name: `sh.helm.release.v1.${name}.v${newest.version}` }
-    await cluster.createSecret({ metadata, data: { release: btoa(release) } }, namespace)
+    await cluster.patchStatus(name, { storageNamespace: namespace })
+    await cluster.storeRevision({ metadata: { name, namespace } }, newest.version, revision)
   }
+  const loseRevision = (name: string) => cluster.admin.remove(`${SECRETS}/sh.helm.release.v1.${name}.v2`)
+  const NAMED = { namespace: TENANT, release: ORDERS }
   async function upgrade(name: string) {
     await cluster.install(name, { web: 'hunter2' })
     await cluster.hookAndSwitch()
@@ -91,11 +89,47 @@ describe('a new chart version', () => {
     ['a manifest names an account Secret', ORDERS, { manifest: NAMES_SECRET }],
     ["one of Helm's hooks names it", ORDERS, { ...OLD, hooks: [{ manifest: NAMES_SECRET }] }],
     ['a template reads `valuesPath`', EVENTS, template('{{ .Values._accounts }}')],
-    ["Helm's record is in an unknown format", ORDERS, btoa('not gzip')],
   ])('is a switch if %s', async (_, name, revision) => {
     await upgrade(name)
     await deploy(name, revision)
     expect(await jobReport()).toMatchObject({ skips: [], isSecretDeleted: true })
+  })
+
+  test.each([
+    ['is missing', () => loseRevision(ORDERS)],
+    ['is in an unknown format', () => deploy(ORDERS, btoa('not gzip'))],
+  ])("keeps the passwords if Helm's record %s, until the release is named", async (_, spoil) => {
+    await upgrade(ORDERS)
+    await spoil()
+    for (const options of [{}, { namespace: TENANT }, { dryRun: true }])
+      expect(await cluster.jobSkips(options)).toEqual(['ChartUnchecked'])
+    await cluster.hook()
+    expect((await cluster.entry(ORDERS)).skipped).toMatchObject([{ cause: 'ChartUnchecked' }])
+    expect(await cluster.legacy(ORDERS)).toEqual({ web: 'hunter2' })
+
+    expect(await cluster.jobSkips(NAMED)).toEqual([])
+    expect(await cluster.legacy(ORDERS)).toBeUndefined()
+  })
+
+  test('naming a release leaves the others alone, also one of that name in another namespace', async () => {
+    await cluster.install(SHOP, { web: 'hunter2' })
+    await cluster.install(ORDERS, { web: 'hunter2' }, { namespace: NEIGHBOUR })
+    await upgrade(ORDERS)
+    expect(await cluster.job(NAMED)).toMatchObject({ releases: [NAMED], elsewhere: 2 })
+  })
+
+  test('naming a release does not override a revision that uses no account Secret', async () => {
+    await upgrade(ORDERS)
+    await deploy(ORDERS, OLD)
+    expect(await cluster.jobSkips(NAMED)).toEqual(['NotSwitched'])
+  })
+
+  test('a finished release need not be named again while a platform password awaits its rotation', async () => {
+    await cluster.install(ORDERS, { web: 'hunter2', postgres: 'hunter3' }, { values: { users: { web: {} } } })
+    await cluster.hookAndSwitch()
+    await loseRevision(ORDERS)
+    await cluster.job(NAMED)
+    expect(await jobReport()).toMatchObject({ skips: [], notRotated: ['postgres'] })
   })
 
   test('is a switch if the definition declares that the chart finds its Secrets in its own way', async () => {
@@ -106,13 +140,14 @@ describe('a new chart version', () => {
   })
 
   describe('of a kind whose accounts only a file declares', () => {
-    const jobSkips = () => cluster.jobSkips({ files: cluster.files })
+    const jobSkips = () => cluster.jobSkips({ files: cluster.files, ...NAMED })
     beforeEach(async () => {
       await upgrade(ORDERS)
       await cluster.patchDefinition('postgres', { credentials: null })
     })
 
     test("keeps the passwords without Helm's record, until the cluster declares the accounts", async () => {
+      await loseRevision(ORDERS)
       expect(await jobSkips()).toEqual(['NotWired'])
       expect(await cluster.legacy(ORDERS)).toEqual({ web: 'hunter2' })
       await cluster.switchCharts()

@@ -73,7 +73,7 @@ test('the job prints its plan and its counts', async () => {
     `${TENANT}|${SHOP}|2.0.0|take 1 password out of the values; delete the keys "app" of the Secret with the passwords; rotate root`,
   ])
   expect(await run('job', { namespace: NEIGHBOUR })).toEqual({
-    out: expect.stringContaining('3|recorded releases of other namespaces'),
+    out: expect.stringContaining('3|other recorded releases'),
     err: expect.stringContaining(`nothing of namespace ${NEIGHBOUR} is recorded in namespace ${PLATFORM}`),
   })
   const { problem, out, err } = await run('job')
