@@ -9,13 +9,24 @@ metadata:
     app.kubernetes.io/component: admission
 spec:
   failurePolicy: Ignore
+  paramKind:
+    apiVersion: cozystack.io/v1alpha1
+    kind: ApplicationDefinition
   matchConstraints:
     resourceRules:
       - apiGroups: [apps.cozystack.io]
         apiVersions: [v1alpha1]
-        # Only kinds whose charts read account Secrets. In other charts, the password does take effect.
-        resources: [postgreses, mariadbs, clickhouses]
+        resources: ["*"]
         operations: [CREATE, UPDATE]
+  # The policy runs once for each definition. In a kind that does not declare its users, the password does take effect.
+  matchConditions:
+    - name: defines-this-kind
+      expression: params.?spec.?application.?kind.orValue('') == request.kind.kind
+    - name: declares-users
+      expression: >-
+        params.?spec.?credentials.?accounts.orValue([]).exists(source, source.?path.orValue('') == 'users')
+        || params.metadata.?annotations[?'credentials.cozystack.io/definition'].orValue('')
+        .matches(r'"path"\s*:\s*"users"')
   variables:
     - name: users
       expression: object.?spec.?users.orValue({})
@@ -42,4 +53,7 @@ metadata:
     app.kubernetes.io/component: admission
 spec:
   policyName: mintonce-password-warning
+  paramRef:
+    selector: {}
+    parameterNotFoundAction: Allow
   validationActions: [Warn]

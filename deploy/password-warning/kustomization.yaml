@@ -1,4 +1,4 @@
-# For Cozystack, once its charts read account Secrets. See docs/platform/tenants-on-cozystack.md.
+# Part of deploy/apiserver and knative/. Apply it yourself only for a worker. See docs/platform/tenants-on-cozystack.md.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 resources:

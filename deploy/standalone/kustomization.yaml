@@ -1,5 +1,5 @@
 # Installs the mint service without Cozystack, Flux or cert-manager: kubectl apply -k deploy/standalone
-# This is deploy/apiserver without the webhooks and the sweep. See docs/installation/installing.md.
+# This is deploy/apiserver without the webhooks, the password warning and the sweep. See docs/installation/installing.md.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 resources:
@@ -13,7 +13,7 @@ patches:
   - target: {kind: (Validating|Mutating)WebhookConfiguration}
     patch: &delete |
       {$patch: delete, kind: Any, metadata: {name: any}}
-  - target: {name: "mintonce-admission|mintonce-sweep|mintonce:webhook-ca"}
+  - target: {name: "mintonce-admission|mintonce-sweep|mintonce:webhook-ca|mintonce-password-warning"}
     patch: *delete
   - target: {kind: NetworkPolicy, name: mintonce-apiserver}
     patch: |

@@ -4,6 +4,7 @@ import { TENANT } from '../../src/sandbox/example.ts'
 import { GROUP } from '../contract/backend.ts'
 import { tenantAccess } from '../support/control-plane/cozystack.ts'
 import { applicationCrds, applyApplication, type Kind } from '../support/control-plane/cozystack-api.ts'
+import { build, objectsIn } from '../support/control-plane/shipped.ts'
 import { read, succeed } from '../support/control-plane/stand-ins.ts'
 import { eventually } from '../support/eventually.ts'
 import { type Anything, decode } from '../support/kube.ts'
@@ -13,6 +14,7 @@ import { accepts } from '../support/passwords/verify.ts'
 import { api, backend, releases, send, useWebhooks } from './webhooked.ts'
 
 const PAGE = 'docs/platform/tenants-on-cozystack.md'
+const DEFINITIONS = '/apis/cozystack.io/v1alpha1/applicationdefinitions'
 const CHOSEN = 'chosen-by-the-tenant'
 
 useWebhooks()
@@ -44,6 +46,7 @@ async function mayDo(level: string, ...question: readonly string[]): Promise<boo
 
 beforeAll(async () => {
   const namespace = { apiVersion: 'v1', kind: 'Namespace', metadata: { name: TENANT } }
+  await send('PATCH', `${DEFINITIONS}/rabbitmq`, { spec: { credentials: null } })
   await api.plane.apply([namespace, ...tenantAccess(), ...applicationCrds()])
   await succeed(api.plane, ['wait', '--for=condition=Established', '--timeout=90s', 'crd', '--all'])
   await eventually('the roles are aggregated', () => mayDo('admin', 'create', 'postgreses.apps.cozystack.io'))
@@ -114,6 +117,40 @@ describe('a password in the values', () => {
   test('is kept without a warning for a kind that is not converted', async () => {
     expect(await apply('queue', withPassword, 'RabbitMQ')).toMatchObject({ status: 201, warnings: '' })
     expect((await inTenant('helmrelease', 'rabbitmq-queue')).spec.values.users).toEqual(withPassword)
+  })
+
+  test('gets the warning only while the definition declares the users, in the field or the annotation', async () => {
+    const block = (path: string) => ({
+      format: { name: 'mysql-native' },
+      accounts: [{ kind: 'ValuesMap', path }],
+    })
+    const steps = [
+      [null, null, false],
+      [null, JSON.stringify(block('users'), null, 2), true],
+      [null, JSON.stringify(block('others')), false],
+      [block('users'), null, true],
+      [block('others'), null, false],
+    ] as const
+    for (const [credentials, annotation, warns] of steps) {
+      const metadata = { annotations: { 'credentials.cozystack.io/definition': annotation } }
+      const path = `${DEFINITIONS}/mariadb`
+      expect((await send('PATCH', path, { metadata, spec: { credentials } })).status).toBe(200)
+      await expect
+        .poll(async () => (await apply('warned', withPassword, 'MariaDB')).warnings !== '')
+        .toBe(warns)
+    }
+  })
+
+  test.each([
+    ['deploy/apiserver', 2],
+    ['knative', 2],
+    ['deploy/standalone', 0],
+    ['knative/standalone', 0],
+  ])('%s includes %i objects for the warning', async (folder, count) => {
+    const objects = objectsIn(await build(folder, api.plane))
+    expect(objects.filter(({ metadata }) => metadata.name === 'mintonce-password-warning')).toHaveLength(
+      count,
+    )
   })
 })
 
