@@ -12,6 +12,7 @@ import {
   startToolsPlace,
   type ToolsPlace,
 } from './tools-place.ts'
+import { testRestore } from './tools-restore-mysql.ts'
 
 const MYSQL = {
   name: 'MySQL',
@@ -32,12 +33,11 @@ const MARIADB = {
   adapt: (script: string) =>
     script
       .replace(/ --(no-tablespaces|set-gtid-purged=OFF)/g, '')
-      .replace('mysqldump', 'mariadb-dump')
-      .replace(/\bmysql /, 'mariadb '),
+      .replaceAll('mysqldump', 'mariadb-dump')
+      .replace(/\bmysql /g, 'mariadb '),
 }
 
-/** A row that looks like a clause must survive the restore. */
-const ITEM = 'real DEFINER=`a`@`b`'
+const ITEM = 'a real item'
 
 describe.each([MYSQL, MARIADB])('$name', ({ startServer, reloadTls, findBins, adapt }) => {
   const password = newPassword()
@@ -87,19 +87,12 @@ describe.each([MYSQL, MARIADB])('$name', ({ startServer, reloadTls, findBins, ad
     expect(await run(`${mysql} --prompt -h -e 'SELECT 1'`)).toBe('1\n')
   })
 
-  test('a second owner can restore a view only without its DEFINER', async () => {
-    const { attempt, run } = await openLaptop()
-    await run(
-      adapt("kubectl mint -n db orders.web -- mysql -e 'CREATE VIEW items AS SELECT item FROM orders'"),
-    )
-    await run(adapt(codeOf('#tools-mysqldump')))
-    const unchanged = await attempt(adapt('kubectl mint -n db orders.dba -- mysql app < app.sql'))
-    expect(unchanged.stderr).toContain('ERROR 1227')
+  describe('the restore', () => {
+    testRestore(() => ({ place, production, adapt, openLaptop }))
 
-    await run(adapt(codeOf('#tools-mysql-restore')))
-    const read = adapt("kubectl mint -n db orders.jane -- mysql -Ne 'SELECT item FROM items'")
-    expect(await run(read)).toBe(`${ITEM}\n`)
-    expect(await local.asAdmin('SELECT item FROM app.orders')).toEqual([{ item: 'laptop' }])
+    test('leaves the local server alone', async () => {
+      expect(await local.asAdmin('SELECT item FROM app.orders')).toEqual([{ item: 'laptop' }])
+    })
   })
 
   test('minting again in another terminal keeps a session beyond its TTL', async () => {

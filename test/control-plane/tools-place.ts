@@ -4,7 +4,7 @@
  */
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
-import { readFile, writeFile } from 'node:fs/promises'
+import { readFile, symlink, writeFile } from 'node:fs/promises'
 import { delimiter, dirname, join } from 'node:path'
 import { createInterface } from 'node:readline'
 import { expect, onTestFinished } from 'vitest'
@@ -16,6 +16,7 @@ import { socketFolder } from '../support/network/socket-folder.ts'
 import { ended } from '../support/processes/cli.ts'
 import { buildPlugins } from '../support/processes/plugins.ts'
 import { bareEnv, startProgram } from '../support/processes/program.ts'
+import { ROOT } from '../support/root.ts'
 import { serveAsPod } from './stand-in-kubelet.ts'
 
 const SERVICE = 'orders.db.svc'
@@ -70,6 +71,7 @@ export async function startToolsPlace({ endpoint }: DatabaseServer) {
   async function openLaptop(bins: readonly string[], variables: Readonly<Record<string, string>> = {}) {
     await serveAsPod(admin, endpoint.port)
     const home = await socketFolder()
+    await symlink(join(ROOT, 'examples'), join(home, 'examples'))
     const folders = [plugins.bin, dirname(plane.binaries.kubectl), dirname(process.execPath), ...bins]
     const env = bareEnv({
       HOME: home,

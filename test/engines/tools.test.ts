@@ -9,11 +9,12 @@ import { installPostgresql, startPostgresql } from '../support/databases/postgre
 import { type DatabaseServer, HOST } from '../support/databases/server.ts'
 import { temporaryFolder } from '../support/network/loopback.ts'
 import { type BlockId, codeOf } from '../support/pages/code.ts'
+import { readAdvice } from '../support/pages/tool-advice.ts'
 import { ended } from '../support/processes/cli.ts'
+import { ROOT } from '../support/root.ts'
 import { installEngines } from '../support/tools/debian.ts'
 import { addLevels, createShop, may } from './account-sets/access-kit.ts'
 import { type Account, createKit } from './account-sets/kit.ts'
-import { readAdvice } from './remedies/manual.ts'
 
 /** The arguments that a block gives its tool. */
 const argumentsIn = (id: BlockId): string[] =>
@@ -50,12 +51,9 @@ async function openShop(server: DatabaseServer) {
     const dump = [join(bin, 'pg_dump'), '--format=custom', '--file=app.dump', 'app']
     expect(await runAs(levels.owner, dump)).toMatchObject({ code: 0, stderr: '' })
     await owner?.query(meanwhile)
-    const [list = ''] = codeOf('#tools-pg-restore').split('\n')
-    const env = { PATH: `${bin}:${process.env.PATH}` }
-    expect(await ended(spawn('sh', ['-c', list], { cwd, env }))).toMatchObject({ code: 0, stderr: '' })
-    const restore = [join(bin, 'pg_restore'), ...argumentsIn('#tools-pg-restore')]
+    const [script = '', ...args] = codeOf('#tools-pg-restore').trim().split(' -- ')[1]?.split(' ') ?? []
+    const restore = ['env', `PATH=${bin}:${process.env.PATH}`, 'PGDATABASE=app', join(ROOT, script), ...args]
     expect(await runAs(levels.owner, restore)).toMatchObject({ code: 0, stderr: '' })
-    return restore
   }
   return { shop, levels, sessions: { owner, write, read }, runAs, dumpAndRestore }
 }
@@ -93,7 +91,7 @@ test.each([
   expect((await runAs(levels.read, withoutTransaction)).stderr).toContain('LOCK TABLES')
 })
 
-test('on PostgreSQL, an owner restores a dump, which shows a hidden table again', async () => {
+test('on PostgreSQL, an owner restores a dump, and a hidden table stays hidden', async () => {
   const bin = dirname((await installEngines()).postgres)
   const { sessions, dumpAndRestore } = await openShop(await startPostgresql('debian'))
   const { owner, write, read } = sessions
@@ -105,8 +103,8 @@ test('on PostgreSQL, an owner restores a dump, which shows a hidden table again'
   expect(await whoReads()).toEqual([false, false])
 
   await dumpAndRestore(bin, 'DELETE FROM salaries')
-  expect(await read.query('TABLE salaries')).toEqual([{ amount: 42 }])
-  expect(await whoReads()).toEqual([true, true])
+  expect(await owner.query('TABLE salaries')).toEqual([{ amount: 42 }])
+  expect(await whoReads()).toEqual([false, false])
 })
 
 test('pg_dump needs an entry with the role that owns the large objects', async () => {
@@ -146,12 +144,12 @@ test('with pgvector, an administrator creates the extension, and an owner migrat
   await shop.asAdmin((await readAdvice(denied)).sql)
   await sessions.owner.query(migration)
 
-  const restore = await dumpAndRestore(bin, 'DELETE FROM items')
+  await dumpAndRestore(bin, 'DELETE FROM items')
   expect(await sessions.read.query('TABLE items')).toEqual([{ embedding: '[1,2]' }])
   expect(await shop.warnings()).toEqual([])
 
   const [notOwner] = (await readAdvice('must be owner of extension')).errors
-  const unfiltered = restore.filter((flag) => !flag.startsWith('--use-list'))
+  const unfiltered = [join(bin, 'pg_restore'), '--clean', '--single-transaction', '--dbname=app', 'app.dump']
   expect(await runAs(levels.owner, unfiltered)).toMatchObject({
     code: 1,
     stderr: expect.stringContaining(`${notOwner} vector`),

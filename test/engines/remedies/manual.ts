@@ -1,24 +1,12 @@
 /** Causes each error in the manual's table for tools, and applies its remedy. `../tools.test.ts` has those about extensions. */
 import pg from 'pg'
 import { expect, test } from 'vitest'
-import { codesIn, readPage, rowsOf } from '../../support/pages/page.ts'
+import { readAdvice } from '../../support/pages/tool-advice.ts'
 import { superuserOf } from '../account-sets/access-kit.ts'
 import { versionOf } from '../account-sets/access-postgresql.ts'
 import type { Kit } from '../account-sets/kit.ts'
 import type { Application, Entry } from './application.ts'
 import { expectLastingFix, runRemedy, startApplication } from './remedy.ts'
-
-/** The row that has this error. */
-export async function readAdvice(error: string) {
-  const page = await readPage('docs/databases/dumps-and-migrations.md#a-tool-needs-more-privileges')
-  const [errors, , advice] = rowsOf(page, /app_owner/).find(([first]) => codesIn(first).includes(error)) ?? []
-  if (advice === undefined) throw new Error(`the manual does not have the error "${error}"`)
-  return {
-    errors: codesIn(errors),
-    codes: codesIn(advice),
-    sql: codesIn(advice).find((code) => code.endsWith(';')) ?? '',
-  }
-}
 
 /** Expects the error, and runs the manual's SQL with the names of this application. */
 async function fix(application: Application, error: string, attempt: () => Promise<unknown>): Promise<void> {
