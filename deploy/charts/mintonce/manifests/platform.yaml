@@ -660,6 +660,52 @@ apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
 metadata:
   labels:
+    app.kubernetes.io/component: admission
+    app.kubernetes.io/name: mintonce
+  name: mintonce-password-warning
+spec:
+  failurePolicy: Ignore
+  matchConditions:
+  - expression: params.?spec.?application.?kind.orValue('') == request.kind.kind
+    name: defines-this-kind
+  - expression: params.?spec.?credentials.?accounts.orValue([]).exists(source, source.?path.orValue('')
+      == 'users') || params.metadata.?annotations[?'credentials.cozystack.io/definition'].orValue('')
+      .matches(r'"path"\s*:\s*"users"')
+    name: declares-users
+  matchConstraints:
+    resourceRules:
+    - apiGroups:
+      - apps.cozystack.io
+      apiVersions:
+      - v1alpha1
+      operations:
+      - CREATE
+      - UPDATE
+      resources:
+      - '*'
+  paramKind:
+    apiVersion: cozystack.io/v1alpha1
+    kind: ApplicationDefinition
+  validations:
+  - expression: size(variables.withPassword) == 0
+    message: 'a password in spec.users has no effect, and any current password still
+      works: to replace it, run kubectl mint (with --server on Knative or a worker)'
+    messageExpression: '''spec.users.'' + variables.withPassword[0] + ''.password
+      has no effect, and any current password still works: '' + ''to replace it, run
+      kubectl mint (with --server on Knative or a worker)'' + (size(variables.withPassword)
+      > 1 ? ''; other users have this field too'' : '''')'
+  variables:
+  - expression: object.?spec.?users.orValue({})
+    name: users
+  - expression: 'variables.users == null ? [] : variables.users.filter(name, variables.users[name]
+      != null && has(variables.users[name].password) && variables.users[name].password
+      != null && variables.users[name].password != '''')'
+    name: withPassword
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicy
+metadata:
+  labels:
     app.kubernetes.io/name: mintonce
   name: mintonce-secrets
 spec:
@@ -737,6 +783,21 @@ spec:
   policyName: mintonce-ca-bundle
   validationActions:
   - Deny
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicyBinding
+metadata:
+  labels:
+    app.kubernetes.io/component: admission
+    app.kubernetes.io/name: mintonce
+  name: mintonce-password-warning
+spec:
+  paramRef:
+    parameterNotFoundAction: Allow
+    selector: {}
+  policyName: mintonce-password-warning
+  validationActions:
+  - Warn
 ---
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicyBinding
