@@ -1,109 +1,191 @@
-# Warns about an edit of an AccountSet that can break a running application, or denies it if the AccountSet is labeled
-# as protected both before and after the edit. See docs/databases/changing-an-accountset.md#protecting-an-accountset.
-#
-# One policy with two bindings would not work, because an objectSelector matches if either object has the label, and would
-# deny the edit that removes it. The List lets the two policies share their rules through YAML anchors.
-apiVersion: v1
-kind: List
-items:
-  - apiVersion: admissionregistration.k8s.io/v1
-    kind: ValidatingAdmissionPolicy
-    metadata:
-      name: mintonce-risky-edits
-      labels: &labels
-        app.kubernetes.io/name: mintonce
-        app.kubernetes.io/component: operator
-    spec:
-      failurePolicy: Fail
-      matchConstraints: &updates
-        resourceRules:
-          - apiGroups: [delivery.credentials.cozystack.io]
-            apiVersions: ["*"]
-            resources: [accountsets]
-            operations: [UPDATE]
-      matchConditions:
-        - name: not-protected
-          expression: >-
-            [oldObject, object].exists(set, set.metadata.?labels[?'credentials.cozystack.io/protected'].orValue('') != 'true')
-      variables: &variables
-        - name: delivered
-          expression: dyn(oldObject.spec).?accounts.orValue([]).filter(account, has(account.deliverTo))
-        # If the AccountSet is waiting for a misspelled database, createDatabase would move its clients to an empty one.
-        - name: mayCreateDatabase
-          expression: >-
-            object.spec.server.?createDatabase.orValue(false) && !oldObject.spec.server.?createDatabase.orValue(false)
-            && oldObject.?status.?conditions.orValue([]).exists(condition, condition.type == 'Ready' && condition.status == 'False')
-        - name: changedFields
-          expression: >-
-            ['host', 'port', 'database', 'clientHost', 'clientTLS']
-            .filter(field, dyn(oldObject.spec.server)[?field] != dyn(object.spec.server)[?field])
-            .map(field, 'spec.server.' + field)
-            + (variables.mayCreateDatabase ? ['spec.server.createDatabase'] : [])
-        - name: levelsBelow
-          expression: "{'read': ['none'], 'write': ['none', 'read'], 'owner': ['none', 'read', 'write']}"
-        # LEVEL:USERNAME for each new entry. A renamed entry can keep its username, and with it its users.
-        - name: newLevels
-          expression: >-
-            object.spec.?accounts.orValue([])
-            .map(account, account.?access.orValue('none') + ':' + account.?username.orValue(account.name))
-        # A removed entry does not count, because its users keep their privileges while a Login uses them.
-        - name: lowered
-          expression: >-
-            variables.delivered.filter(account, has(account.access) && variables.levelsBelow[account.access]
-            .exists(level, (level + ':' + account.?username.orValue(account.name)) in variables.newLevels))
-        - name: affected
-          expression: "variables.changedFields.size() > 0 ? variables.delivered : variables.lowered"
-        # The API server discards a message over 5 KiB, so it names only the first entry and the first Login.
-        - name: changes
-          expression: >-
-            (variables.changedFields.size() == 0 ? [] : ['changing ' + variables.changedFields.join(', ')])
-            + (variables.lowered.size() == 0 ? [] : ['lowering the access of the account ' + string(variables.lowered[0].name)
-            + (variables.lowered.size() == 1 ? '' : ' (and ' + string(variables.lowered.size() - 1) + ' more)')])
-        - name: risk
-          expression: >-
-            variables.changes.join(' and ') + ' can break the workloads that use the Login ' + string(variables.affected[0].deliverTo)
-            + (variables.affected.all(account, account.deliverTo == variables.affected[0].deliverTo) ? '' : ' and other Logins')
-      validations:
-        - expression: variables.affected.size() == 0
-          messageExpression: >-
-            variables.risk + '. This is only a warning. If the edit is a mistake, revert it. See docs/databases/changing-an-accountset.md'
+# Denies an edit of an AccountSet that can break a running application, unless the same edit changes the annotation
+# credentials.cozystack.io/confirm. A revert changes the annotation back, and therefore passes too.
+# See docs/databases/changing-an-accountset.md#confirming-an-edit.
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicy
+metadata:
+  name: mintonce-risky-edits
+  labels:
+    app.kubernetes.io/name: mintonce
+    app.kubernetes.io/component: operator
+spec:
+  failurePolicy: Fail
+  matchConstraints:
+    resourceRules:
+      - apiGroups: [delivery.credentials.cozystack.io]
+        apiVersions: ["*"]
+        resources: [accountsets]
+        operations: [UPDATE]
+  matchConditions:
+    - name: not-confirmed
+      expression: >-
+        oldObject.metadata.?annotations[?'credentials.cozystack.io/confirm'].orValue('')
+        == object.metadata.?annotations[?'credentials.cozystack.io/confirm'].orValue('')
+  variables:
+    - name: oldServer
+      expression: dyn(oldObject.spec.server)
+    - name: newServer
+      expression: dyn(object.spec.server)
+    - name: oldAccounts
+      expression: dyn(oldObject.spec).?accounts.orValue([])
+    - name: newAccounts
+      expression: dyn(object.spec).?accounts.orValue([])
+    - name: delivered
+      expression: variables.oldAccounts.filter(account, has(account.deliverTo))
+    # The reason of the condition Ready. Empty until the operator has written a status.
+    - name: reasons
+      expression: >-
+        oldObject.?status.?conditions.orValue([]).filter(condition, condition.type == 'Ready').map(condition, condition.reason)
 
-  - apiVersion: admissionregistration.k8s.io/v1
-    kind: ValidatingAdmissionPolicyBinding
-    metadata:
-      name: mintonce-risky-edits
-      labels: *labels
-    spec:
-      policyName: mintonce-risky-edits
-      validationActions: [Warn]
+    # Edits of spec.server that affect every Login.
 
-  - apiVersion: admissionregistration.k8s.io/v1
-    kind: ValidatingAdmissionPolicy
-    metadata:
-      name: mintonce-protected
-      labels: *labels
-    spec:
-      failurePolicy: Fail
-      matchConstraints: *updates
-      matchConditions:
-        - name: protected
-          expression: >-
-            [oldObject, object].all(set, set.metadata.?labels[?'credentials.cozystack.io/protected'].orValue('') == 'true')
-      variables: *variables
-      validations:
-        - expression: variables.affected.size() == 0
-          messageExpression: >-
-            variables.risk + '. To confirm the edit, remove the label credentials.cozystack.io/protected, '
-            + 'and add it back after the edit is applied. If the manifest cannot remove it, first run "kubectl label accountset '
-            + request.name + ' -n ' + request.namespace + ' credentials.cozystack.io/protected-". See docs/databases/changing-an-accountset.md'
-          # With the default reason, Invalid, a forced apply by kubectl or Flux would delete and recreate the AccountSet.
-          reason: Forbidden
+    # A failover must not wait for a confirmation.
+    - name: cannotUseServer
+      expression: >-
+        variables.reasons.exists(reason, reason in
+        ['Unreachable', 'TimedOut', 'ReadOnly', 'LoginRefused', 'CertificateRefused', 'AdminSecretUnusable'])
+    - name: inheritsTLS
+      expression: "!has(variables.oldServer.clientTLS) && dyn(oldObject).?status.?inheritedClientTLS.hasValue()"
+    # Clients that inherit nothing already have the URIs that `unspecified` gives them.
+    - name: staysUnspecified
+      expression: >-
+        !has(variables.oldServer.clientTLS) && !variables.inheritsTLS
+        && variables.newServer.?clientTLS.?mode.orValue('') == 'unspecified'
+    - name: changesInheritedMode
+      expression: >-
+        variables.inheritsTLS
+        && variables.oldServer.?tls.?mode.orValue('verify-full') != variables.newServer.?tls.?mode.orValue('verify-full')
+    # If the AccountSet is waiting for a misspelled database, createDatabase would move its clients to an empty one.
+    - name: mayCreateDatabase
+      expression: >-
+        variables.newServer.?createDatabase.orValue(false) && !variables.oldServer.?createDatabase.orValue(false)
+        && variables.reasons.exists(reason, reason != 'Applied')
+    - name: changedFields
+      expression: >-
+        variables.delivered.size() == 0 ? [] :
+        ((variables.cannotUseServer ? [] : ['host', 'port']) + ['database', 'clientHost'] + (variables.staysUnspecified ? [] : ['clientTLS']))
+        .filter(field, variables.oldServer[?field] != variables.newServer[?field])
+        + (variables.changesInheritedMode ? ['tls.mode'] : [])
+        + (variables.mayCreateDatabase ? ['createDatabase'] : [])
 
-  - apiVersion: admissionregistration.k8s.io/v1
-    kind: ValidatingAdmissionPolicyBinding
-    metadata:
-      name: mintonce-protected
-      labels: *labels
-    spec:
-      policyName: mintonce-protected
-      validationActions: [Deny]
+    # Edits that take privileges from the users of a Login.
+
+    - name: newUsernames
+      expression: variables.newAccounts.map(account, account.?username.orValue(account.name))
+    # Each delivered entry, followed by the new entry for its users. A renamed entry can keep its username, or one of its
+    # two users. A removed entry has no pair, because its users keep their privileges while a Login uses them.
+    # Pairing first keeps the largest AccountSet within the cost limit.
+    - name: pairs
+      expression: >-
+        variables.delivered.map(account, [account]
+        + (account.?users.orValue(2) == 2 && !account.?dualPassword.orValue(false) ? ['', '-a', '-b'] : [''])
+        .map(suffix, variables.newUsernames.indexOf(account.?username.orValue(account.name) + suffix))
+        .filter(index, index >= 0).map(index, variables.newAccounts[index]))
+        .filter(pair, pair.size() > 1)
+    - name: levels
+      expression: "['none', 'read', 'write', 'owner']"
+    - name: reduced
+      expression: >-
+        variables.pairs.filter(pair,
+        variables.levels.indexOf(pair[1].?access.orValue('none')) < variables.levels.indexOf(pair[0].?access.orValue('none'))
+        || (has(pair[0].role) && pair[0].role != pair[1].?role.orValue(''))
+        || !sets.contains(pair[1].?memberOf.orValue([]), pair[0].?memberOf.orValue([]))
+        || !sets.contains(pair[1].?privileges.orValue([]), pair[0].?privileges.orValue([])))
+        .map(pair, pair[0])
+    # Only an access level covers the additional databases.
+    - name: losingDatabase
+      expression: >-
+        sets.contains(variables.newServer.?additionalDatabases.orValue([]), variables.oldServer.?additionalDatabases.orValue([]))
+        ? [] : variables.delivered.filter(account, has(account.access))
+
+    # Edits that erase the password that an adopted user already had, which no Secret can restore.
+
+    # The Credentials of the old adopted entries, and those of all new entries. Renaming an entry removes its Credentials.
+    - name: credentials
+      expression: >-
+        [variables.oldAccounts.filter(account, account.?adopt.orValue(false)), variables.newAccounts].map(accounts,
+        ['-a', '-b'].map(suffix, accounts.map(account, request.name + '.' + account.name
+        + (account.?dualPassword.orValue(false) || account.?users.orValue(has(account.deliverTo) ? 2 : 1) == 2 ? suffix : ''))))
+        .map(halves, halves[0] + halves[1])
+    - name: erased
+      expression: >-
+        dyn(oldObject).?status.?users.orValue([]).filter(user, user.?hasOtherPassword.orValue(false)
+        && user.credential in variables.credentials[0] && !(user.credential in variables.credentials[1]))
+
+    # The message. The API server discards one over 5 KiB, so it names only the first entry, Login and user.
+
+    - name: affected
+      expression: "variables.changedFields.size() > 0 ? variables.delivered : variables.reduced + variables.losingDatabase"
+    - name: changes
+      expression: >-
+        (variables.changedFields.size() == 0 ? [] : ['changing ' + variables.changedFields.map(field, 'spec.server.' + field).join(', ')])
+        + (variables.losingDatabase.size() == 0 ? [] : ['removing an item of spec.server.additionalDatabases'])
+        + (variables.reduced.size() == 0 ? [] : ['reducing the privileges of the account ' + string(variables.reduced[0].name)
+        + (variables.reduced.size() == 1 ? '' : ' (and ' + string(variables.reduced.size() - 1) + ' more)')])
+    - name: risks
+      expression: >-
+        (variables.affected.size() == 0 ? [] : [variables.changes.join(' and ')
+        + ' can break the workloads that use the Login ' + string(variables.affected[0].deliverTo)
+        + (variables.affected.all(account, account.deliverTo == variables.affected[0].deliverTo) ? '' : ' and other Logins')])
+        + (variables.erased.size() == 0 ? [] : ['removing the account ' + string(variables.erased[0].credential)
+        + (variables.erased.size() == 1 ? '' : ' (and ' + string(variables.erased.size() - 1) + ' more)')
+        + ' can erase the password that its user had before it was adopted'])
+  validations:
+    - expression: variables.risks.size() == 0
+      messageExpression: >-
+        variables.risks.join(', and ') + '. If you intend this, give the annotation credentials.cozystack.io/confirm a new value '
+        + 'in the same edit, and commit it with the manifest. No part of this edit was applied, so to remove access urgently, '
+        + 'use "kubectl revoke". See docs/databases/changing-an-accountset.md'
+      # With the default reason, Invalid, a forced apply by kubectl or Flux would delete and recreate the AccountSet.
+      reason: Forbidden
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicyBinding
+metadata:
+  name: mintonce-risky-edits
+  labels:
+    app.kubernetes.io/name: mintonce
+    app.kubernetes.io/component: operator
+spec:
+  policyName: mintonce-risky-edits
+  validationActions: [Deny]
+---
+# Warns that deleting an AccountSet does not revoke the passwords of its Logins. A denial would hang the deletion of a
+# namespace.
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicy
+metadata:
+  name: mintonce-deletions
+  labels:
+    app.kubernetes.io/name: mintonce
+    app.kubernetes.io/component: operator
+spec:
+  failurePolicy: Ignore
+  matchConstraints:
+    resourceRules:
+      - apiGroups: [delivery.credentials.cozystack.io]
+        apiVersions: ["*"]
+        resources: [accountsets]
+        operations: [DELETE]
+  variables:
+    - name: logins
+      expression: >-
+        dyn(oldObject.spec).?accounts.orValue([]).filter(account, has(account.deliverTo)).map(account, string(account.deliverTo))
+  validations:
+    - expression: variables.logins.size() == 0
+      messageExpression: >-
+        'deleting the AccountSet ' + oldObject.metadata.name + ' does not revoke the passwords of the Login ' + variables.logins[0]
+        + (variables.logins.all(login, login == variables.logins[0]) ? '' : ' and other Logins')
+        + '. They keep working, and cannot be rotated or revoked until you apply the AccountSet again. '
+        + 'See docs/databases/accountsets.md#removing-an-account'
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicyBinding
+metadata:
+  name: mintonce-deletions
+  labels:
+    app.kubernetes.io/name: mintonce
+    app.kubernetes.io/component: operator
+spec:
+  policyName: mintonce-deletions
+  validationActions: [Warn]

@@ -8,14 +8,18 @@ import { type Anything, adminOf } from '../support/kube.ts'
 import { SOON } from './policy-objects.ts'
 
 export function appliedSets(plane: () => ControlPlane, namespace: string) {
-  const manifests = new Map<string, unknown>()
+  /** The manifests that were stored for each AccountSet, newest first. */
+  const histories = new Map<string, readonly unknown[]>()
   const get = (name: string): Promise<Anything> =>
     adminOf(plane().adminFetch).get(`${setsIn(namespace)}/${name}`)
 
   /** `change` is a JSON merge patch for the last manifest that was stored. */
-  async function apply(name: string, change: object, { user = '', isDryRun = false } = {}) {
+  function apply(name: string, change: object, options = {}) {
     const empty = { apiVersion: ACCOUNT_SET_API_VERSION, kind: 'AccountSet', metadata: { name } }
-    const manifest = mergePatch(manifests.get(name) ?? empty, change)
+    return send(name, mergePatch(histories.get(name)?.[0] ?? empty, change), options)
+  }
+
+  async function send(name: string, manifest: unknown, { user = '', isDryRun = false } = {}) {
     const query = `?fieldManager=gitops&force=true${isDryRun ? '&dryRun=All' : ''}`
     const response = await plane().adminFetch(
       new Request(`${plane().url}${setsIn(namespace)}/${name}${query}`, {
@@ -27,7 +31,7 @@ export function appliedSets(plane: () => ControlPlane, namespace: string) {
         body: JSON.stringify(manifest),
       }),
     )
-    if (response.ok && !isDryRun) manifests.set(name, manifest)
+    if (response.ok && !isDryRun) histories.set(name, [manifest, ...(histories.get(name) ?? [])])
     const { message } = Object(await response.json())
     return { code: response.status, message, warning: response.headers.get('Warning') }
   }
@@ -41,6 +45,8 @@ export function appliedSets(plane: () => ControlPlane, namespace: string) {
     get,
     apply,
     waitForStatus,
+    /** Applies the manifest before the last one again. */
+    revert: (name: string) => send(name, histories.get(name)?.[1]),
     dryRun: (name: string, change: object, user = '') => apply(name, change, { user, isDryRun: true }),
 
     /** Stores the change, and waits until the operator has written the status. */

@@ -1,5 +1,6 @@
 /** Follows "Unmanaged users and imports" in docs/databases/pgbouncer.md while an application works through a real PgBouncer. */
 import { afterAll, beforeAll, expect, onTestFinished, test, vi } from 'vitest'
+import { confirmation } from '../support/control-plane/confirmation.ts'
 import {
   asAdministrator,
   createLookupUser,
@@ -138,6 +139,7 @@ test('with new usernames, no login is rejected, and psql verifies the certificat
 
   await editFile(shop, 'accountset.yaml', (text) =>
     text
+      .replace(/^metadata: \{/m, `$& annotations: ${JSON.stringify(confirmation().annotations)},`)
       .replace('  server:\n', '$&    clientTLS: { mode: verify-full }\n')
       .replace('  accounts:\n', '$&    - { name: jane, access: read }\n'),
   )

@@ -48,6 +48,7 @@ async function readDelivered(migration: Migration): Promise<Login> {
 
 async function finishWithGitOps(migration: Migration, readme: string): Promise<void> {
   const { shop, canLogIn, oldCredentials } = migration
+  const applyFolder = `kubectl apply -k ${shop.name} ${shop.cluster.flags}`
   const printed = await followSection(migration, readme, 'Finishing with GitOps', [
     [
       /^Remove the entry (\S+) from/,
@@ -57,9 +58,18 @@ async function finishWithGitOps(migration: Migration, readme: string): Promise<v
         ),
     ],
     [
+      /^To confirm the removal, add this annotation/,
+      async (_, lines) => {
+        const { code, stderr } = await attempt(shop, applyFolder)
+        expect([code, stderr]).toEqual([1, expect.stringContaining('can erase the password')])
+        expect(await canLogIn(oldCredentials)).toBe(true)
+        await editFile(shop, 'accountset.yaml', (text) => text.replace(/^metadata: .*/m, lines.join('\n')))
+      },
+    ],
+    [
       /^Commit the folder/,
       async () => {
-        await run(shop, `kubectl apply -k ${shop.name} ${shop.cluster.flags}`)
+        await run(shop, applyFolder)
         await vi.waitFor(async () => expect(await canLogIn(oldCredentials)).toBe(false), SOON)
       },
     ],

@@ -13,6 +13,7 @@ import {
 } from '../support/control-plane/account-set-place.ts'
 import { GROUP } from '../support/control-plane/aggregated.ts'
 import { registerApiService } from '../support/control-plane/api-service.ts'
+import { changeServer } from '../support/control-plane/confirmation.ts'
 import { API_VERSION } from '../support/control-plane/logins-place.ts'
 import { build } from '../support/control-plane/shipped.ts'
 import { succeed } from '../support/control-plane/stand-ins.ts'
@@ -558,8 +559,9 @@ describe.each(SERVERS)('on $engine', (kind) => {
     const stolen = { username: 'mintonce', password: await readPassword() }
     await server.asAdmin(`ALTER ROLE mintonce PASSWORD '${stolen.password}'`)
     const { host, database } = server.endpoint
-    await place.admin.change(setPath(), ({ spec }) =>
-      Object.assign(spec.server, { adminSecret: 'orders-admin', host, port: databaseWire.port, database }),
+    await place.admin.change(
+      setPath(),
+      changeServer({ adminSecret: 'orders-admin', host, port: databaseWire.port, database }),
     )
     await setBecomesReady('True')
 

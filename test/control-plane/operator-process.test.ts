@@ -9,6 +9,7 @@ import {
   setsIn,
   startAccountSetPlace,
 } from '../support/control-plane/account-set-place.ts'
+import { changeServer } from '../support/control-plane/confirmation.ts'
 import { startMariadb, startMysql } from '../support/databases/mysql.ts'
 import { startPostgresql } from '../support/databases/postgresql.ts'
 import type { DatabaseServer } from '../support/databases/server.ts'
@@ -179,7 +180,7 @@ test('a changed admin Secret takes effect without a restart', async () => {
 
 test('with clientTLS, the mint response includes the CA, and follows its Secret', async () => {
   const clientTLS = { mode: 'verify-full' }
-  await place.admin.change(orders(), ({ spec }) => Object.assign(spec.server, { clientTLS }))
+  await place.admin.change(orders(), changeServer({ clientTLS }))
   const address = { namespace: 'db', name: 'orders.web-b' }
   const readTls = async () => {
     const answer: Anything = await place.mintonce.mint(address, { dryRun: true, force: true })

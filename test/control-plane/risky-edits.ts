@@ -1,27 +1,37 @@
 /** The admission policies of deploy/operator/risky-edits.yaml. */
 import { mkdir, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
-import { beforeAll, expect, test, vi } from 'vitest'
-import { PROTECTED_LABEL } from '../../src/core/labels.ts'
+import { beforeAll, describe, expect, test, vi } from 'vitest'
+import { parse } from 'yaml'
 import type { Comparison } from '../../src/databases/comparison.ts'
 import type { AdminUser } from '../../src/databases/postgresql/admin-user.ts'
 import type { ObjectRow } from '../../src/databases/postgresql/differences/objects.ts'
 import { adviseOnOwnership } from '../../src/databases/postgresql/differences/ownership.ts'
-import { ACCOUNT_SET_API_VERSION } from '../../src/k8s/crds/account-set.ts'
-import { setsIn } from '../support/control-plane/account-set-place.ts'
+import { IS_USUAL_RUN } from '../sizes.ts'
 import type { ControlPlane } from '../support/control-plane/start.ts'
-import { adminOf } from '../support/kube.ts'
 import { codeOf } from '../support/pages/code.ts'
 import { succeed } from '../support/processes/command.ts'
 import { program } from '../support/tools/programs.ts'
 import { appliedSets } from './applied-sets.ts'
 import { refusal, SOON } from './policy-objects.ts'
-
-const SERVER = { engine: 'postgresql', adminSecret: 'admin', host: 'orders', database: 'app' }
-const WEB = { name: 'web', access: 'write', deliverTo: 'shop/orders' }
-const JANE = { name: 'jane', access: 'owner' }
-const SPEC = { server: { ...SERVER, clientTLS: { mode: 'require' } }, accounts: [WEB, JANE] }
-const TYPO = { server: { host: 'ordrs' } }
+import {
+  changing,
+  confirmed,
+  ERASING,
+  JANE,
+  JOBS,
+  LEGACY,
+  manifestOf,
+  NAMESPACE,
+  RISKY_EDITS,
+  reducing,
+  report,
+  SPEC,
+  TYPO,
+  WEB,
+  withEntry,
+  withOtherPassword,
+} from './risky-edit-cases.ts'
 
 const ADMIN_USER = { name: 'mintonce' } as AdminUser
 const LARGE_OBJECT = { holder: 'web-a', isOwnership: true, catalog: 'pg_largeobject' } as ObjectRow
@@ -37,202 +47,350 @@ const WEB_USERS: Comparison = {
   passwordId: undefined,
 }
 
-const labeled = (value: string | null) => ({ labels: { [PROTECTED_LABEL]: value } })
-const accountSet = (metadata: object, spec: object) => ({
-  apiVersion: ACCOUNT_SET_API_VERSION,
-  kind: 'AccountSet',
-  metadata: { namespace: 'db', ...metadata },
-  spec,
-})
-
 const ACCEPTED = { code: 200, warning: null }
-const warned = (text: string) => ({ code: 200, warning: expect.stringContaining(text) })
 const denied = (text: string) => ({ ...refusal(text, 403), warning: null })
 
 /** Requires the operator to serve the namespace `db`, and not the namespace `other`. */
 export function testRiskyEdits(plane: () => ControlPlane): void {
-  const sets = appliedSets(plane, 'db')
+  const sets = appliedSets(plane, NAMESPACE)
+  let count = 0
 
-  /** Creates the AccountSets NAME and NAME-protected. */
-  async function createBoth(name: string, spec: object): Promise<void> {
-    await sets.commit(name, { spec })
-    await sets.commit(`${name}-protected`, { metadata: labeled('true'), spec })
+  /** Creates an AccountSet that differs from `SPEC` by this merge patch, and writes its status. Returns its name. */
+  async function create(
+    given: object = {},
+    reason = 'Applied',
+    status: (name: string) => object = () => ({}),
+  ) {
+    const name = `edited-${++count}`
+    expect(await sets.apply(name, manifestOf(name, given))).toMatchObject({ code: 201 })
+    await report(plane(), name, reason, status(name))
+    return name
   }
-  const editBoth = (name: string, spec: object) =>
-    Promise.all([sets.dryRun(name, { spec }), sets.dryRun(`${name}-protected`, { spec })])
+  const attempt = (name: string, spec: object) => sets.dryRun(name, { spec })
 
-  /** Runs the command that a denial suggests. */
-  async function followDenial(message: unknown): Promise<void> {
-    const [, command = ''] = /"kubectl (label .*?-)\\?"/.exec(String(message)) ?? []
-    expect(await plane().kubectl(command.split(' '))).toMatchObject({
-      stdout: expect.stringContaining('unlabeled'),
-    })
+  async function expectNeedsConfirmation(name: string, spec: object, risk: string): Promise<void> {
+    const before = (await sets.get(name)).spec
+    expect(await sets.apply(name, { spec })).toEqual(denied(risk))
+    expect(await sets.apply(name, { metadata: confirmed(), spec })).toEqual(ACCEPTED)
+    expect((await sets.get(name)).spec).not.toEqual(before)
+    expect(await sets.revert(name)).toEqual(ACCEPTED)
+    expect((await sets.get(name)).spec).toEqual(before)
   }
 
+  let used: string
   beforeAll(async () => {
-    await createBoth('used', SPEC)
-    await vi.waitFor(
-      async () => expect(await editBoth('used', TYPO)).toEqual([warned('host'), denied('host')]),
-      SOON,
-    )
+    used = await create()
+    await vi.waitFor(async () => expect(await attempt(used, TYPO)).toEqual(denied('database')), SOON)
   })
 
-  const LOWERING = 'lowering the access of the account web'
+  const both = { server: { host: 'ordrs', port: 1 }, accounts: [{ ...WEB, access: 'read' }] }
+  // biome-ignore format: a table
   test.each([
-    [TYPO, 'changing spec.server.host'],
-    [{ server: { host: null } }, 'changing spec.server.host'],
-    [{ server: { port: 5433 } }, 'changing spec.server.port'],
-    [{ server: { database: 'ap' } }, 'changing spec.server.database'],
-    [{ server: { clientHost: 'pooler' } }, 'changing spec.server.clientHost'],
-    [{ server: { clientTLS: { mode: 'verify-full' } } }, 'changing spec.server.clientTLS'],
-    [{ server: { clientTLS: null } }, 'changing spec.server.clientTLS'],
-    [{ ...TYPO, accounts: null }, 'changing spec.server.host'],
-    [{ accounts: [JANE, { ...WEB, access: 'read' }] }, LOWERING],
-    [{ accounts: [{ ...WEB, access: undefined }] }, LOWERING],
-    [{ accounts: [{ name: 'web', users: 2, access: 'read' }] }, LOWERING],
-    [{ accounts: [{ ...WEB, name: 'site', username: 'web', access: 'read' }] }, LOWERING],
-    [
-      { server: { host: 'ordrs', port: 1 }, accounts: [{ ...WEB, access: 'read' }] },
-      `changing spec.server.host, spec.server.port and ${LOWERING}`,
-    ],
-  ])('%j gets a warning, and is denied with the label', async (spec, change) => {
-    const risk = `${change} can break the workloads that use the Login shop/orders.`
-    expect(await editBoth('used', spec)).toEqual([warned(risk), denied(risk)])
-  })
+    ...RISKY_EDITS,
+    [{ server: { host: null } }, changing('host')],
+    [{ server: { database: null } }, changing('database')],
+    [{ server: { clientTLS: { mode: 'verify-full' } } }, changing('clientTLS')],
+    [{ server: { additionalDatabases: null } }, 'spec.server.additionalDatabases'],
+    [{ ...TYPO, accounts: [LEGACY] }, changing('database')],
+    [withEntry(WEB, { access: undefined }), reducing('web')],
+    [withEntry(WEB, { access: 'read', users: 2, deliverTo: undefined }), reducing('web')],
+    [withEntry(WEB, { access: 'read', name: 'site', username: 'web' }), reducing('web')],
+    [withEntry(WEB, { access: 'read', name: 'web-b', users: 1 }), reducing('web')],
+    [withEntry(JOBS, { memberOf: undefined }), reducing('jobs')],
+    [withEntry(JOBS, { memberOf: ['a', 'c'] }), reducing('jobs')],
+    [withEntry(JOBS, { privileges: undefined, access: 'read' }), reducing('jobs')],
+    [withEntry(LEGACY, { name: 'renamed', username: 'legacy' }), ERASING],
+    [withEntry(LEGACY, { users: 2 }), ERASING],
+    [{ accounts: null }, ERASING],
+    [both, `changing spec.server.host, spec.server.port and ${reducing('web')}, and removing the account`],
+  ] as const)('%j is denied, and passes when it is confirmed and when that is reverted', async (spec, risk) =>
+    expectNeedsConfirmation(await create(), spec, risk))
 
   test.each([
     SPEC,
-    { server: { replicas: ['orders-ro'], adminSecret: 'other' } },
-    { accounts: [{ ...WEB, access: 'owner' }] },
-    { accounts: [{ ...JANE, access: 'read' }, WEB] },
-    { accounts: [WEB, { ...WEB, name: 'reports', access: 'read' }] },
-    { accounts: [{ ...WEB, name: 'site' }] },
-    { accounts: null },
-  ])('%j is accepted without a warning', async (spec) => {
-    expect(await editBoth('used', spec)).toEqual([ACCEPTED, ACCEPTED])
+    { server: { replicas: ['orders-ro'], adminSecret: 'other', createDatabase: true } },
+    { server: { tls: { mode: 'verify-full', caSecret: 'ca' } } },
+    { server: { additionalDatabases: ['cache', 'new', 'queue'] } },
+    { accounts: SPEC.accounts.toReversed() },
+    { accounts: [...SPEC.accounts, { ...WEB, name: 'reports', access: 'read' }] },
+    withEntry(WEB, { access: 'owner' }),
+    withEntry(WEB, { name: 'site' }),
+    withEntry(WEB, { name: 'web-a', users: 1 }),
+    withEntry(WEB, null),
+    withEntry(JOBS, { memberOf: ['c', 'b', 'a'], privileges: ['INSERT', 'UPDATE', 'SELECT'] }),
+    withEntry(JANE, { access: 'read' }),
+    withEntry(JANE, null),
+    withEntry(LEGACY, { adopt: undefined }),
+  ])('%j needs no confirmation', async (spec) => {
+    expect(await attempt(used, spec)).toEqual(ACCEPTED)
   })
 
-  test.each([
-    ['empty', {}],
-    ['people', { accounts: [JANE] }],
-  ])('is accepted if the AccountSet does not deliver to a Login yet (%s)', async (name, spec) => {
-    await createBoth(name, { server: SERVER, ...spec })
-    expect(await editBoth(name, { ...TYPO, accounts: [WEB] })).toEqual([ACCEPTED, ACCEPTED])
+  test('the denial says what to commit, and how to remove access meanwhile', async () => {
+    const { message } = await attempt(used, TYPO)
+    expect(message).toMatch(
+      /annotation credentials\.cozystack\.io\/confirm a new value.* commit .*"kubectl revoke"/,
+    )
   })
 
-  test('counts createDatabase as risky only while the AccountSet is not ready', async () => {
-    const creation = { server: { createDatabase: true } }
-    expect(await editBoth('used', creation)).toEqual([warned('createDatabase'), denied('createDatabase')])
+  test('a value of the annotation confirms only the edit that sets it', async () => {
+    const name = await create()
+    const { metadata } = parse(codeOf('#confirm-edit'))
+    expect(await sets.apply(name, { metadata: { annotations: metadata.annotations }, spec: TYPO })).toEqual(
+      ACCEPTED,
+    )
+    const next = { server: { database: 'shop' } }
+    expect(await attempt(name, next)).toEqual(denied('database'))
+    expect(await sets.apply(name, { metadata: confirmed('again'), spec: next })).toEqual(ACCEPTED)
+    expect(await sets.revert(name)).toEqual(ACCEPTED)
+  })
 
-    // Without a database, the operator would never report that an AccountSet is ready.
-    const unserved = appliedSets(plane, 'other')
-    await unserved.apply('ready', { metadata: labeled('true'), spec: SPEC })
-    await adminOf(plane().adminFetch).change(`${setsIn('other')}/ready/status`, ({ status }) => {
-      const since = { observedGeneration: 1, lastTransitionTime: '2030-01-01T00:00:00Z' }
-      status.conditions = [{ type: 'Ready', status: 'True', reason: 'Test', message: '', ...since }]
+  test('the label that used to protect an AccountSet has no effect', async () => {
+    const metadata = { labels: { 'credentials.cozystack.io/protected': 'false' } }
+    expect(await sets.dryRun(used, { metadata, spec: TYPO })).toEqual(denied('database'))
+  })
+
+  test.each([{ accounts: null }, { accounts: [JANE] }])(
+    'spec.server may change without a Login (%j)',
+    async (given) => {
+      const server = { ...TYPO.server, host: 'new', additionalDatabases: null, tls: { mode: 'disable' } }
+      expect(await attempt(await create(given), { server, accounts: [WEB] })).toEqual(ACCEPTED)
+    },
+  )
+
+  test('an additional database may be removed if no Login has an access level', async () => {
+    const name = await create(withEntry(WEB, null))
+    expect(await attempt(name, { server: { additionalDatabases: null } })).toEqual(ACCEPTED)
+  })
+
+  describe('during a failover', () => {
+    const MOVE = { server: { host: 'standby', port: 3307 } }
+
+    test.each([
+      'Unreachable',
+      'TimedOut',
+      'ReadOnly',
+      'LoginRefused',
+      'CertificateRefused',
+      'AdminSecretUnusable',
+    ])('with the reason %s, only host and port need no confirmation', async (reason) => {
+      const name = await create({}, reason)
+      expect(await attempt(name, MOVE)).toEqual(ACCEPTED)
+      for (const [spec, risk] of RISKY_EDITS.slice(2)) expect(await attempt(name, spec)).toEqual(denied(risk))
     })
-    expect(await unserved.dryRun('ready', { spec: creation })).toEqual(ACCEPTED)
-  })
 
-  test.each([
-    ['removes the label', 'used-protected', null],
-    ['sets the label to false', 'used-protected', 'false'],
-    ['adds the label', 'used', 'true'],
-  ])('only gets a warning if it also %s', async (_, name, value) => {
-    expect(await sets.dryRun(name, { metadata: labeled(value), spec: TYPO })).toEqual(warned('host'))
-    expect(await sets.dryRun(name, { metadata: labeled(value) })).toEqual(ACCEPTED)
-  })
+    test.each(['UserPending', 'UserFailed', 'AddressPending', 'NotPrepared', 'CallFailed'])(
+      'the reason %s is no failover',
+      async (reason) => expect(await attempt(await create({}, reason), MOVE)).toEqual(denied('host')),
+    )
 
-  test("can replace access with a role by following the operator's advice on large objects", async () => {
-    const { manualStep = '' } = adviseOnOwnership(ADMIN_USER, WEB_USERS, LARGE_OBJECT, [LARGE_OBJECT])
-    const [, role] = /set role: "(\w+)" in the entry in place of access/.exec(manualStep) ?? []
-    const [, label = ''] = /the label (\S+), remove it in the same edit/.exec(manualStep) ?? []
-    const spec = { accounts: [{ ...WEB, access: undefined, role }] }
-    await sets.commit('photos', { metadata: labeled('true'), spec: SPEC })
-    expect(await sets.dryRun('photos', { spec })).toEqual(denied(LOWERING))
-
-    await sets.commit('photos', { metadata: { labels: { [label]: null } }, spec })
-    await sets.commit('photos', { metadata: { labels: { [label]: 'true' } } })
-    expect((await sets.get('photos')).spec.accounts).toMatchObject([{ role: 'app_write' }])
-    expect(await sets.dryRun('photos', { spec: TYPO })).toEqual(denied('host'))
-  })
-
-  test('is accepted after the command in the denial has removed a label that has no owner', async () => {
-    await sets.commit('stuck', { metadata: labeled('true'), spec: SPEC })
-    // Version 0.7.0 wrote the status without the labels.
-    await adminOf(plane().adminFetch).change(`${setsIn('db')}/stuck/status`, ({ metadata }) => {
-      metadata.labels = undefined
+    test('an AccountSet without a status, as after a restore, is not in one', async () => {
+      await sets.apply('restored', manifestOf('restored'))
+      expect(await attempt('restored', MOVE)).toEqual(denied('host'))
     })
-    const confirmed = { metadata: labeled(null), spec: TYPO }
-    const denial = await sets.dryRun('stuck', confirmed)
-    expect(denial).toEqual(denied('host'))
-    expect(denial.message).toContain(codeOf('#unprotect-accountset').trim().replace('orders', 'stuck'))
-    await followDenial(denial.message)
-    expect(await sets.dryRun('stuck', confirmed)).toEqual(warned('host'))
+
+    test('the status that the operator writes allows it', async () => {
+      const served = appliedSets(plane, 'db')
+      await served.commit('failing', { spec: SPEC })
+      expect(await served.dryRun('failing', { spec: MOVE })).toEqual(ACCEPTED)
+      expect(await served.dryRun('failing', { spec: TYPO })).toEqual(denied('database'))
+    })
   })
 
-  test('can be confirmed with helm upgrade, and undone with helm rollback', async () => {
-    const chart = join(plane().folder, 'released')
-    const flags = ['--namespace=db', `--kubeconfig=${plane().kubeconfig}`]
-    const helm = async (...args: readonly string[]) => {
-      await succeed(await program('helm'), [...args, ...flags])
-      await sets.waitForStatus('released')
-      const { metadata, spec } = await sets.get('released')
-      return [spec.server.host, metadata.labels[PROTECTED_LABEL]]
-    }
-    async function upgrade(metadata: object, host: string) {
-      const manifest = accountSet({ name: 'released', ...metadata }, { ...SPEC, server: { ...SERVER, host } })
-      await writeFile(join(chart, 'templates/set.yaml'), JSON.stringify(manifest))
-      return helm('upgrade', '--install', 'released', chart)
-    }
-    await mkdir(join(chart, 'templates'), { recursive: true })
-    await writeFile(join(chart, 'Chart.yaml'), '{apiVersion: v2, name: released, version: 1.0.0}')
+  test('createDatabase needs a confirmation while the AccountSet is not ready', async () =>
+    expectNeedsConfirmation(
+      await create({}, 'AddressPending'),
+      { server: { createDatabase: true } },
+      changing('createDatabase'),
+    ))
 
-    expect(await upgrade(labeled('true'), 'old')).toEqual(['old', 'true'])
-    await expect(upgrade(labeled('true'), 'new')).rejects.toThrow(`remove the label ${PROTECTED_LABEL}`)
-    expect(await upgrade({}, 'new')).toEqual(['new', undefined])
-    expect(await helm('rollback', 'released', '1')).toEqual(['old', 'true'])
+  describe('of TLS', () => {
+    const inheriting = (inheritedClientTLS?: string) => () => ({ inheritedClientTLS })
+    const clientTLS = (mode: string) => ({ server: { clientTLS: { mode } } })
+    const OPERATOR_MODE = { server: { tls: { mode: 'require' } } }
 
-    await upgrade({}, 'new')
-    await upgrade(labeled('true'), 'new')
-    await followDenial(await helm('rollback', 'released', '1').catch(String))
-    expect(await helm('rollback', 'released', '1')).toEqual(['old', 'true'])
+    test('if clients inherit nothing, unspecified and the mode of the operator need no confirmation', async () => {
+      const name = await create({}, 'Applied', inheriting())
+      expect(await attempt(name, clientTLS('unspecified'))).toEqual(ACCEPTED)
+      expect(await attempt(name, OPERATOR_MODE)).toEqual(ACCEPTED)
+      await expectNeedsConfirmation(name, clientTLS('verify-full'), changing('clientTLS'))
+    })
+
+    test('if clients inherit disable, unspecified needs a confirmation', async () => {
+      const name = await create({ server: { tls: { mode: 'disable' } } }, 'Applied', inheriting('disable'))
+      expect(await attempt(name, clientTLS('unspecified'))).toEqual(denied(changing('clientTLS')))
+      expect(await attempt(name, { server: { tls: null } })).toEqual(denied(changing('tls.mode')))
+    })
+
+    test.each(['verify-ca', 'unspecified'])(
+      'with the mode %s, only clientTLS itself needs a confirmation',
+      async (mode) => {
+        const name = await create(clientTLS(mode), 'Applied', inheriting())
+        expect(await attempt(name, OPERATOR_MODE)).toEqual(ACCEPTED)
+        const other = mode === 'unspecified' ? 'require' : 'unspecified'
+        for (const spec of [{ server: { clientTLS: null } }, clientTLS(other)])
+          await expectNeedsConfirmation(name, spec, changing('clientTLS'))
+      },
+    )
   })
+
+  describe('that removes an entry', () => {
+    test.each([
+      ['with two users', { deliverTo: 'shop/orders' }, 'legacy-b'],
+      ['with dual passwords', { dualPassword: true }, 'legacy-a'],
+      ['with one user for a Login', { deliverTo: 'shop/orders', users: 1 }, 'legacy'],
+    ])('%s needs a confirmation only while it has its old password', async (_, changes, account) => {
+      const status = (name: string) => ({ users: [withOtherPassword(`${name}.${account}`)] })
+      const name = await create(withEntry(LEGACY, changes), 'Applied', status)
+      const removal = withEntry(LEGACY, null)
+      expect(await attempt(name, removal)).toEqual(
+        denied(`removing the account ${name}.${account} ${ERASING}`),
+      )
+      await report(plane(), name, 'Applied', {
+        users: [{ ...status(name).users[0], hasOtherPassword: undefined }],
+      })
+      expect(await attempt(name, removal)).toEqual(ACCEPTED)
+    })
+
+    test('needs no confirmation if the entry is not adopted', async () => {
+      const name = await create(withEntry(LEGACY, { adopt: undefined }))
+      expect(await attempt(name, withEntry(LEGACY, null))).toEqual(ACCEPTED)
+    })
+  })
+
+  describe('on PostgreSQL', () => {
+    const onPostgresql = (entry: object) => ({
+      server: { engine: 'postgresql' },
+      accounts: [{ ...WEB, access: undefined, ...entry }],
+    })
+
+    test.each([{}, { role: 'ap' }, { memberOf: ['app'] }])(
+      'replacing role with %j needs a confirmation',
+      async (entry) =>
+        expectNeedsConfirmation(
+          await create(onPostgresql({ role: 'app' })),
+          onPostgresql(entry),
+          reducing('web'),
+        ),
+    )
+
+    test("the operator's advice on large objects names the annotation that it needs", async () => {
+      const { manualStep = '' } = adviseOnOwnership(ADMIN_USER, WEB_USERS, LARGE_OBJECT, [LARGE_OBJECT])
+      const [, role] = /set role: "(\w+)" in the entry in place of access/.exec(manualStep) ?? []
+      const [, annotation = ''] = /annotation (\S+) a new value in the same edit/.exec(manualStep) ?? []
+      const name = await create(onPostgresql({ access: 'write' }))
+      const spec = onPostgresql({ role })
+      expect(await attempt(name, spec)).toEqual(denied(reducing('web')))
+      expect(await sets.apply(name, { metadata: { annotations: { [annotation]: 'photos' } }, spec })).toEqual(
+        ACCEPTED,
+      )
+      expect((await sets.get(name)).spec.accounts).toMatchObject([{ role: 'app_write' }])
+    })
+  })
+
+  // Helm 3 applies on the client, as Helm 4 does for the releases that it has inherited.
+  test.each([true, false])(
+    'can be confirmed with helm upgrade --server-side=%s, and undone with helm rollback',
+    async (isServerSide) => {
+      const name = `released-${isServerSide}`
+      const chart = join(plane().folder, name)
+      const flags = [
+        `--namespace=${NAMESPACE}`,
+        `--kubeconfig=${plane().kubeconfig}`,
+        `--server-side=${isServerSide}`,
+      ]
+      async function helm(...args: readonly string[]) {
+        await succeed(await program('helm'), [...args, ...flags])
+        return (await sets.get(name)).spec
+      }
+      async function upgrade(manifest: object) {
+        await writeFile(join(chart, 'templates/set.yaml'), JSON.stringify(manifest))
+        return helm('upgrade', '--install', '--history-max=0', name, chart)
+      }
+      await mkdir(join(chart, 'templates'), { recursive: true })
+      await writeFile(join(chart, 'Chart.yaml'), '{apiVersion: v2, name: released, version: 1.0.0}')
+      await upgrade(manifestOf(name))
+      await report(plane(), name)
+
+      for (const [edit, risk] of IS_USUAL_RUN ? RISKY_EDITS.slice(-3) : RISKY_EDITS) {
+        await expect(upgrade(manifestOf(name, edit))).rejects.toThrow(risk)
+        const intended = manifestOf(name, edit, confirmed())
+        expect(await upgrade(intended)).toEqual(intended.spec)
+        expect(await helm('rollback', '--history-max=0', name, '1')).toEqual(SPEC)
+      }
+    },
+    600_000,
+  )
 
   test('is denied even with kubectl apply --force, which recreates an object after a validation error', async () => {
-    const apply = (metadata: object, server: object) =>
-      plane().kubectl(
-        ['apply', '--force', '-f', '-'],
-        JSON.stringify(accountSet({ name: 'shop', ...metadata }, { ...SPEC, server })),
-      )
-    const moved = { ...SERVER, ...TYPO.server }
-    expect(await apply(labeled('true'), SERVER)).toMatchObject({ code: 0, stderr: '' })
-    expect(await apply(labeled('true'), moved)).toMatchObject({
+    const apply = (edit: object, metadata = {}) =>
+      plane().kubectl(['apply', '--force', '-f', '-'], JSON.stringify(manifestOf('forced', edit, metadata)))
+    expect(await apply({})).toMatchObject({ code: 0, stderr: '' })
+    const { uid } = (await sets.get('forced')).metadata
+    expect(await apply(TYPO)).toMatchObject({
       code: 1,
-      stderr: expect.stringContaining('remove the label'),
+      stderr: expect.stringContaining(changing('database')),
     })
-    expect(await apply({}, moved)).toMatchObject({ code: 0, stderr: expect.stringContaining('Warning:') })
-    expect(await apply(labeled('true'), moved)).toMatchObject({ code: 0, stderr: '' })
+    expect(await apply(TYPO, confirmed())).toMatchObject({ code: 0, stderr: '' })
+    expect(await apply({})).toMatchObject({ code: 0, stderr: '' })
+    expect(await sets.get('forced')).toMatchObject({ metadata: { uid }, spec: SPEC })
   })
 
   test('the manifest also applies without kustomize, as doctor suggests', async () => {
     const args = 'apply --dry-run=server -o name -f deploy/operator/risky-edits.yaml'.split(' ')
     expect(await plane().kubectl(args)).toMatchObject({
       code: 0,
-      stdout: expect.stringContaining('/mintonce-protected'),
+      stdout: expect.stringContaining('/mintonce-risky-edits'),
     })
   })
 
-  test('stays within the cost and message limits for the largest AccountSet', async () => {
-    const accountsWith = (access: string) =>
-      Array.from({ length: 100 }, (_, index) => {
-        const name = String(index).padStart(63, 'a')
-        return { name, username: name.padStart(128, 'a'), access, deliverTo: `${name}/${name}` }
-      })
-    const spec = { server: SERVER, accounts: accountsWith('owner') }
-    await sets.commit('largest', { metadata: labeled('true'), spec })
-    const response = await sets.dryRun('largest', { spec: { ...TYPO, accounts: accountsWith('write') } })
-    expect(response).toEqual(denied('(and 99 more)'))
-    expect(response.message).toContain('and other Logins')
+  test('deleting an AccountSet warns only if it has Logins', async () => {
+    const remove = (name: string) => plane().kubectl(['-n', NAMESPACE, 'delete', 'accountset', name])
+    expect(await remove(await create())).toMatchObject({
+      code: 0,
+      stderr: expect.stringMatching(
+        /^Warning: .* the passwords of the Login shop\/orders\. They keep working/,
+      ),
+    })
+    expect(await remove(await create({ accounts: [JANE] }))).toMatchObject({ code: 0, stderr: '' })
+  })
+
+  describe('of the largest AccountSet', () => {
+    const name = 'n'.repeat(63)
+    const long = (count: number, length: number, toText = (index: number) => `${index}`) =>
+      Array.from({ length: count }, (_, index) => toText(index).padStart(length, 'a'))
+    const privileges = long(32, 32, (index) => 'b'.repeat(index + 1))
+    // Every comparison runs to its end, and every entry has two users that are searched for.
+    const accounts = long(100, 63).map((entry) => ({
+      name: entry,
+      username: entry.padStart(128, 'a'),
+      adopt: true,
+      memberOf: long(32, 63),
+      privileges,
+      deliverTo: `${entry}/${entry}`,
+    }))
+    const server = { additionalDatabases: long(16, 64) }
+
+    beforeAll(async () => {
+      expect(await sets.apply(name, manifestOf(name, { server, accounts }))).toMatchObject({ code: 201 })
+      const users = accounts.flatMap((account) =>
+        ['a', 'b'].map((suffix) => withOtherPassword(`${name}.${account.name}-${suffix}`)),
+      )
+      await report(plane(), name, 'Applied', { users })
+    })
+
+    test('stays within the cost limit if it is harmless', async () => {
+      expect(await attempt(name, { accounts: accounts.toReversed() })).toEqual(ACCEPTED)
+    })
+
+    test('stays within the cost and message limits if everything is at risk', async () => {
+      const renamed = accounts.map((account) => ({
+        ...account,
+        name: `b${account.name.slice(1)}`,
+        privileges: privileges.slice(1),
+      }))
+      const response = await attempt(name, { ...TYPO, accounts: renamed })
+      expect(response).toEqual(denied('(and 99 more) can break'))
+      expect(response.message).toMatch(/and other Logins, and removing .* \(and 199 more\).*kubectl revoke/)
+    })
   })
 }

@@ -1,5 +1,6 @@
 /** Checks the Service in `spec.server.clientHost`. The operator publishes that address without connecting to it. */
 import type { V1Service } from '@kubernetes/client-node'
+import { CONFIRM_ADVICE } from '../../core/confirmation.ts'
 import { readClientHost } from '../../databases/admin-secret/endpoint.ts'
 import { EndpointError } from '../../databases/admin-secret/endpoint-error.ts'
 import type { AccountSet } from '../../k8s/crds/account-set.ts'
@@ -26,7 +27,7 @@ export async function checkClientHost(
       remedy,
     ),
   ]
-  const restart = 'and then restart the pods that started with the wrong address'
+  const restart = `and then restart the pods that started with the wrong address. ${CONFIRM_ADVICE}`
   if (!found.service)
     return report('does not exist', `create the Service. Or correct spec.server.clientHost, ${restart}`)
   const port = client.port ?? set.spec.server.port

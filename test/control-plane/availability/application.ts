@@ -50,11 +50,10 @@ export async function deployApplication(
   const kubelet = startKubelet(admin, server, id, hasPool)
   let applied: Manifests = {}
 
-  /** Applies and prunes, as a GitOps tool does. Without an edit, it reverts the last one. Returns the warnings. */
-  async function sync(edit?: Edit): Promise<readonly string[]> {
+  /** Applies and prunes, as a GitOps tool does. Without an edit, it reverts the last one. */
+  async function sync(edit?: Edit): Promise<void> {
     const manifests = createManifests(id, server.endpoint)
     for (const change of [given, edit]) change?.(manifests, { id, otherPort: otherServer.endpoint.port })
-    const warnings: string[] = []
     for (const object of Object.values(manifests)) {
       const url = `${KUBE_ORIGIN}${pathOf(object)}?fieldManager=git&force=true`
       const headers = { 'Content-Type': 'application/apply-patch+yaml' }
@@ -63,12 +62,10 @@ export async function deployApplication(
       )
       const text = await response.text()
       if (!response.ok) throw new Error(text)
-      if (object === manifests.set) warnings.push(response.headers.get('Warning') ?? '')
     }
     const kept = Object.values(manifests).map(pathOf)
     for (const path of Object.values(applied).map(pathOf)) if (!kept.includes(path)) await admin.remove(path)
     applied = manifests
-    return warnings.filter(Boolean)
   }
 
   /** Waits for this reason in the condition Ready. Does nothing if the resource is not in Git. */

@@ -4,6 +4,7 @@ import { startWire } from '../../support/network/wire.ts'
 import { NO_LOGIN, SOON } from '../import-shop.ts'
 import { type Application, deployApplication } from './application.ts'
 import {
+  confirmed,
   ENGINES,
   MISTAKES,
   oneAccount,
@@ -44,7 +45,7 @@ describe.for(ENGINES)('intended changes on %s', (engine) => {
     const backup = await from.dump()
     await rotate(application)
     await to.restore(backup)
-    await application.sync(otherServer)
+    await application.sync(confirmed(otherServer))
     await expectUri(application, `:${to.endpoint.port}/`)
     await application.replaceAllPods()
     await rotate(application)
@@ -55,10 +56,28 @@ describe.for(ENGINES)('intended changes on %s', (engine) => {
     const wire = await startWire(site[engine].server.endpoint.port)
     context.onTestFinished(wire.stop)
     const application = await deployApplication(site, options, context)
-    await application.sync(server({ port: wire.port }))
+    await application.sync(confirmed(server({ port: wire.port })))
     await expectUri(application, `:${wire.port}/`)
     await rotate(application)
     expect(application.failures).toEqual([])
+  })
+
+  test.concurrent('fails over to a new port without a confirmation', async (context) => {
+    const { port } = site[engine].server.endpoint
+    const wire = await startWire(port)
+    context.onTestFinished(wire.stop)
+    const application = await deployApplication(
+      site,
+      { ...options, given: server({ port: wire.port }) },
+      context,
+    )
+    await expect(application.sync(server({ port }))).rejects.toThrow('changing spec.server.port')
+    wire.cut()
+    await application.reaches('set', 'Unreachable')
+    await application.sync(server({ port }))
+    await expectUri(application, `:${port}/`)
+    await application.replaceAllPods()
+    await application.becomesHealthy()
   })
 
   test.concurrent('recovers in a cluster that is rebuilt from Git', async (context) => {
@@ -100,7 +119,10 @@ test.concurrent.for(CASES)('recovers from %s', async ([, mistake], context) => {
   if (mistake.hasRotated) await rotate(application)
   const before = await application.readUri()
 
-  const warnings = await application.sync(mistake.edit)
+  if (mistake.isRisky && mistake.edit) {
+    await expect(application.sync(mistake.edit)).rejects.toThrow('can break the workloads')
+    await application.sync(confirmed(mistake.edit))
+  } else await application.sync(mistake.edit)
   await mistake.act?.(application)
   await application.reaches('set', mistake.set ?? 'Applied')
   await application.serveRequests()
@@ -110,7 +132,6 @@ test.concurrent.for(CASES)('recovers from %s', async ([, mistake], context) => {
   await application.serveRequests()
   if (mistake.outage) expect(application.failures.join()).toMatch(mistake.outage)
   else expect(application.failures).toEqual([])
-  expect(warnings).toHaveLength(mistake.warns ? 1 : 0)
 
   await application.sync()
   if (mistake.outage) {
@@ -139,7 +160,7 @@ describe.concurrent.for(ENGINES)('with a typo in database on %s', (engine) => {
   ] as const)('%s', async ([, given, flag], context) => {
     const application = await deployApplication(site, { engine, hasPool: true, given }, context)
     const before = await application.readUri()
-    await application.sync(wrongDatabase)
+    await application.sync(confirmed(wrongDatabase))
     await application.reaches('set', reason)
     const finished = await application.run('mintonce', 'rotate', 'orders', flag, '--timeout=2m')
     expect(finished.code, finished.stderr).toBe(0)
@@ -158,7 +179,7 @@ describe.concurrent('a new database on MariaDB', () => {
     const application = await deployApplication(site, { engine: 'mariadb', hasPool: true }, context)
     // The admin user has privileges on the names that start with "shop".
     const database = name.replace('ID', application.id)
-    await application.sync(server({ database }))
+    await application.sync(confirmed(server({ database })))
     await application.reaches('set', 'AddressPending')
     expect(await application.readUri()).not.toContain(`/${database}`)
     return { application, database }

@@ -1,4 +1,5 @@
 /** One mistake in each row, and what the team sees afterwards. docs/databases/changing-an-accountset.md lists those with an outage. */
+import { CONFIRM_ANNOTATION } from '../../../src/core/confirmation.ts'
 import { freePorts } from '../../support/processes/ports.ts'
 import type { Application, Edit } from './application.ts'
 import type { Engine } from './site.ts'
@@ -13,8 +14,8 @@ export interface Mistake {
   readonly edit?: Edit
   /** A mistake outside Git. */
   readonly act?: (application: Application) => Promise<unknown>
-  /** The admission policy warns about the edit. */
-  readonly warns?: boolean
+  /** The admission policy denies the edit, and the team confirms it. */
+  readonly isRisky?: boolean
   /** The reason of the AccountSet. The default is `Applied`. */
   readonly set?: string
   /** The reason of the Login after a rotation is requested. */
@@ -52,6 +53,8 @@ const all =
   (...args) =>
     edits.map((edit) => edit(...args))
 
+export const confirmed = (edit: Edit): Edit =>
+  all(edit, ({ set }) => Object.assign(set.metadata, { annotations: { [CONFIRM_ANNOTATION]: 'yes' } }))
 export const wrongDatabase: Edit = ({ set }, { id }) => Object.assign(set.spec.server, { database: `${id}x` })
 export const otherServer: Edit = ({ set }, { otherPort }) =>
   Object.assign(set.spec.server, { port: otherPort })
@@ -78,17 +81,17 @@ const NO_ADDRESS = { ...WAITS, set: 'AddressPending' }
 
 // biome-ignore format: a table
 export const MISTAKES: readonly Mistake[] = [
-  { name: 'a typo in host', engines: ENGINES, edit: server({ host: WRONG.host }), warns: true, ...UNREACHABLE },
-  { name: 'a typo in port', engines: ENGINES, edit: server({ port: WRONG.port }), warns: true, ...UNREACHABLE },
-  { name: 'a typo in host, with one account', given: oneAccount, hasOneAccount: true, edit: server({ host: WRONG.host }), warns: true, ...UNREACHABLE },
-  { name: 'a typo in host, with dual passwords', ...MARIADB, given: entry({ dualPassword: true }), edit: server({ host: WRONG.host }), warns: true, ...UNREACHABLE },
-  { name: 'the port of another server that accepts the admin user', engines: ENGINES, hasRotated: true, edit: otherServer, warns: true, set: 'NotPrepared', ...WAITS },
-  { name: 'a typo in database', edit: wrongDatabase, warns: true, set: 'UserPending', ...WAITS },
-  { name: 'a typo in database', ...MARIADB, edit: wrongDatabase, warns: true, ...NO_ADDRESS },
-  { name: 'a typo in database, with write access', given: entry({ access: 'write' }), edit: wrongDatabase, warns: true, set: 'UserPending', ...WAITS },
-  { name: 'a typo in database, with a role', given: roleOnly, hasRotated: true, edit: wrongDatabase, warns: true, set: 'UserPending', ...WAITS },
-  { name: 'a typo in database, with dual passwords', ...MARIADB, given: entry({ dualPassword: true }), edit: wrongDatabase, warns: true, set: 'AddressPending', login: 'Delivered' },
-  { name: 'a database that the admin user cannot see', ...MARIADB, edit: server({ database: 'shpo' }), warns: true, ...NO_ADDRESS },
+  { name: 'a typo in host', engines: ENGINES, edit: server({ host: WRONG.host }), isRisky: true, ...UNREACHABLE },
+  { name: 'a typo in port', engines: ENGINES, edit: server({ port: WRONG.port }), isRisky: true, ...UNREACHABLE },
+  { name: 'a typo in host, with one account', given: oneAccount, hasOneAccount: true, edit: server({ host: WRONG.host }), isRisky: true, ...UNREACHABLE },
+  { name: 'a typo in host, with dual passwords', ...MARIADB, given: entry({ dualPassword: true }), edit: server({ host: WRONG.host }), isRisky: true, ...UNREACHABLE },
+  { name: 'the port of another server that accepts the admin user', engines: ENGINES, hasRotated: true, edit: otherServer, isRisky: true, set: 'NotPrepared', ...WAITS },
+  { name: 'a typo in database', edit: wrongDatabase, isRisky: true, set: 'UserPending', ...WAITS },
+  { name: 'a typo in database', ...MARIADB, edit: wrongDatabase, isRisky: true, ...NO_ADDRESS },
+  { name: 'a typo in database, with write access', given: entry({ access: 'write' }), edit: wrongDatabase, isRisky: true, set: 'UserPending', ...WAITS },
+  { name: 'a typo in database, with a role', given: roleOnly, hasRotated: true, edit: wrongDatabase, isRisky: true, set: 'UserPending', ...WAITS },
+  { name: 'a typo in database, with dual passwords', ...MARIADB, given: entry({ dualPassword: true }), edit: wrongDatabase, isRisky: true, set: 'AddressPending', login: 'Delivered' },
+  { name: 'a database that the admin user cannot see', ...MARIADB, edit: server({ database: 'shpo' }), isRisky: true, ...NO_ADDRESS },
 
   { name: 'a typo in the host of the admin Secret', edit: adminSecret({ host: WRONG.host }), ...UNREACHABLE },
   { name: 'a typo in the port of the admin Secret', edit: adminSecret({ port: `${WRONG.port}` }), ...UNREACHABLE },
@@ -106,7 +109,7 @@ export const MISTAKES: readonly Mistake[] = [
   { name: 'a broken image', edit: brokenImage, login: 'WaitingForPods' },
   { name: 'a broken image, with one account', given: oneAccount, hasOneAccount: true, edit: brokenImage, login: 'WaitingForRollout' },
 
-  { name: 'a typo in clientHost', edit: server({ clientHost: WRONG.host }), warns: true, login: 'WaitingForPods', outage: /ECONNREFUSED/ },
-  { name: 'a typo in database, with createDatabase', given: server({ createDatabase: true }), edit: wrongDatabase, warns: true, login: 'WaitingForPods', outage: /does not exist/ },
-  { name: 'a lower access level', edit: entry({ access: 'read' }), warns: true, login: 'WaitingForPods', outage: /permission denied/ },
+  { name: 'a typo in clientHost', edit: server({ clientHost: WRONG.host }), isRisky: true, login: 'WaitingForPods', outage: /ECONNREFUSED/ },
+  { name: 'a typo in database, with createDatabase', given: server({ createDatabase: true }), edit: wrongDatabase, isRisky: true, login: 'WaitingForPods', outage: /does not exist/ },
+  { name: 'a lower access level', edit: entry({ access: 'read' }), isRisky: true, login: 'WaitingForPods', outage: /permission denied/ },
 ]

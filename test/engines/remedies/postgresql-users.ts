@@ -1,7 +1,7 @@
 /** The SQL for the settings, attributes and objects of users on PostgreSQL. */
 import { expect } from 'vitest'
 import { idOf } from '../../../src/controllers/operator/converge/settings.ts'
-import { PROTECTED_LABEL } from '../../../src/core/labels.ts'
+import { CONFIRM_ADVICE } from '../../../src/core/confirmation.ts'
 import { readMarker, writeMarker } from '../../../src/databases/ownership-marker.ts'
 import { OWNER } from '../account-sets/kit.ts'
 import type { Application, Entry } from './application.ts'
@@ -183,7 +183,7 @@ export const USER_REMEDIES: readonly Remedy[] = [
     },
     async follow({ write }, message) {
       // `test/control-plane/risky-edits.ts` follows this step.
-      expect(message).toContain(`${PROTECTED_LABEL}, remove it in the same edit, and add it back afterward.`)
+      expect(message).toContain(CONFIRM_ADVICE)
       setRole(write, message)
     },
     uses: useLargeObjects,

@@ -6,6 +6,7 @@ import { hash } from 'node:crypto'
 import { readFile } from 'node:fs/promises'
 import { afterAll, beforeAll, expect, test, vi } from 'vitest'
 import { setsIn } from '../../support/control-plane/account-set-place.ts'
+import { changeServer } from '../../support/control-plane/confirmation.ts'
 import { openPartition } from '../../support/databases/partition.ts'
 import type { Client, DatabaseServer, Login } from '../../support/databases/server.ts'
 import { collectionOf, loaderOf } from '../../support/fixtures.ts'
@@ -334,9 +335,7 @@ function checkHeldBackAddress(): void {
 
   test('the address, TLS mode and tunnel move together when the new database exists', async () => {
     await onEachSite(async (site) => {
-      await cluster.admin.change(`${setsIn(site.namespace)}/ferry`, ({ spec }) => {
-        spec.server.createDatabase = true
-      })
+      await cluster.admin.change(`${setsIn(site.namespace)}/ferry`, changeServer({ createDatabase: true }))
       const address = expect.stringMatching(new RegExp(`:${site.ports.primary}/ferries$`))
       for (const name of ['ferry.captain', 'ferry.stewards', 'ferry.tickets-a'])
         await expect

@@ -1,7 +1,6 @@
 /** Reports the protections that an AccountSet lacks, in the order in which to add them. */
 import { checksCertificate } from '../../../core/client-tls.ts'
-import { at } from '../../../core/json.ts'
-import { PROTECTED_LABEL } from '../../../core/labels.ts'
+import { CONFIRM_ADVICE } from '../../../core/confirmation.ts'
 import { shortList } from '../../../core/lists.ts'
 import { isLoopback } from '../../../core/loopback.ts'
 import type { AccountSet } from '../../../k8s/crds/account-set.ts'
@@ -11,9 +10,9 @@ import { type CheckResult, error, orOk, skipped, warning } from '../finding.ts'
 
 export function checkHardening(set: AccountSet): readonly CheckResult[] {
   const object = `accountset/${set.metadata.name} in ${set.metadata.namespace}`
-  const checks = [checkOperatorTls, checkClientTls, checkAdminUser, checkLabel, checkTtls]
+  const checks = [checkOperatorTls, checkClientTls, checkAdminUser, checkTtls]
   return orOk(
-    `${object}: TLS modes, admin user, protection and TTLs`,
+    `${object}: TLS modes, admin user and TTLs`,
     checks.flatMap((check) => check(set, object) ?? []),
   )
 }
@@ -35,7 +34,7 @@ function checkOperatorTls({ spec: { server } }: AccountSet, object: string): Che
     'ServerNotVerified',
     object,
     problem,
-    'set spec.server.tls.mode to verify-full. Unless the CA is public, also put it into the key ca.crt of a Secret, and name that in spec.server.tls.caSecret',
+    `set spec.server.tls.mode to verify-full. Unless the CA is public, also put it into the key ca.crt of a Secret, and name that in spec.server.tls.caSecret. ${CONFIRM_ADVICE}`,
   )
 }
 
@@ -68,21 +67,6 @@ function checkAdminUser({ status }: AccountSet, object: string): CheckResult | u
     object,
     'its admin user is a superuser or a member of one, so whoever reads the admin Secret or edits the AccountSet controls the whole server',
     'create a least-privilege admin user ("Switching from a superuser" in docs/databases/admin-user.md)',
-  )
-}
-
-function checkLabel(set: AccountSet, object: string): CheckResult | undefined {
-  const { name, namespace } = set.metadata
-  if (at(set.metadata, 'labels', PROTECTED_LABEL) === 'true') return undefined
-  const remedy =
-    checkClientTls(set, object)?.level === 'error'
-      ? `add the label ${PROTECTED_LABEL}=true, but only after spec.server.clientTLS, because the label denies that edit`
-      : `kubectl -n ${namespace} label accountset ${name} ${PROTECTED_LABEL}=true --overwrite # and in its manifest`
-  return error(
-    'NotProtected',
-    object,
-    'is not protected against edits that can break its applications',
-    remedy,
   )
 }
 

@@ -1,6 +1,5 @@
 /** The sentences that explain a plan. The screen and the folder's README share them. */
 
-import { PROTECTED_LABEL } from '../../../core/labels.ts'
 import { shellWord } from '../../../core/text.ts'
 import { titleOf } from '../cluster/workloads.ts'
 import { SIDECAR_ADVICE, type Suspect } from '../evidence/clients.ts'
@@ -70,5 +69,3 @@ export function describeLeftOut({ exclusions, suspects, retirements, server }: P
     }),
   ]
 }
-
-export const PROTECTION_ADVICE = `To block risky edits, add the label ${PROTECTED_LABEL}: "true" in accountset.yaml. See docs/databases/changing-an-accountset.md#protecting-an-accountset.`

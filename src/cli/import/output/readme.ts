@@ -1,4 +1,5 @@
 /** The README of the import folder: the plan, its steps and how to roll back. */
+import { CONFIRM_ANNOTATION } from '../../../core/confirmation.ts'
 import { ACCOUNT_SET_LABEL } from '../../../core/labels.ts'
 import { listCredentials } from '../../../k8s/crds/account-set.ts'
 import { describeManager } from '../cluster/managers.ts'
@@ -11,9 +12,9 @@ import { deliveryOf } from '../plan.ts'
 import type { Proposal } from '../proposal.ts'
 import { listOf, oneLine } from '../wording.ts'
 import { command, commandsFor, type ImportStep, manualStep, pathIn, shellStep } from './commands.ts'
-import { describeLeftOut, describeStrategies, PROTECTION_ADVICE } from './explanations.ts'
+import { describeLeftOut, describeStrategies } from './explanations.ts'
 import { FINAL_LOGINS_FILE, keepsUser, LOGINS_FILE } from './manifests.ts'
-import { flow } from './yaml.ts'
+import { fields, flow } from './yaml.ts'
 
 const FORGOTTEN_ENTRY = 'forgotten-client'
 
@@ -54,10 +55,6 @@ export function writeReadme(proposal: Proposal, steps: readonly ImportStep[]): s
     ),
     ...section('Helm charts in Argo CD', proposal.deployments.flatMap(describeArgoChart)),
     ...section('Finishing with GitOps', ifMoving(describeGitOps)),
-    ...section(
-      'Protecting the AccountSet',
-      ifMoving(() => paragraph(PROTECTION_ADVICE)),
-    ),
     ...section('Abandoning the import', ifMoving(describeAbandoning)),
     ...section('Changing the strategy', ifMoving(describeStrategyChange)),
     ...section('A forgotten client', ifMoving(describeForgottenClient)),
@@ -117,6 +114,13 @@ function waitForAccountSet(proposal: Proposal): string {
   return commandsFor(proposal).kubectl('-n', namespace, 'wait', ...flags, `accountset/${name}`)
 }
 
+/** The admission policy denies the removal of an adopted entry whose user still has its old password. */
+const confirmRemoval = ({ folder, name, namespace }: Proposal): ImportStep => ({
+  title: `To confirm the removal, add this annotation in ${pathIn(folder, 'accountset.yaml')}.`,
+  language: 'yaml',
+  lines: fields({ metadata: { name, namespace, annotations: { [CONFIRM_ANNOTATION]: 'finish-import' } } }),
+})
+
 function describeGitOps(proposal: Proposal): readonly string[] {
   const { folder, retirements, applications } = proposal
   const { mintonce } = commandsFor(proposal)
@@ -137,6 +141,7 @@ function describeGitOps(proposal: Proposal): readonly string[] {
           `Remove the entry ${entry} from ${pathIn(folder, 'accountset.yaml')}. The operator will lock its user.`,
         ),
       ),
+      ...(entries.length > 0 ? [confirmRemoval(proposal)] : []),
       ...shellStep(
         `Replace ${LOGINS_FILE} with its final version, which starts the first rotation. If you have edited ${LOGINS_FILE}, first make the same edits in ${FINAL_LOGINS_FILE}.`,
         kept.length > 0
@@ -175,8 +180,6 @@ function describeAbandoning(proposal: Proposal): readonly string[] {
     ...paragraph(
       'You can back out until you run the last step, because the old passwords still work. Skip any step below that undoes something you have not done. If Flux or Argo CD applies this folder, suspend that first.',
     ),
-    '> **Warning:** Do not remove an entry with `adopt: true` from the AccountSet, because that locks its user. Delete the whole AccountSet instead, as shown below.',
-    '',
     ...numbered([
       ...toRollbackSteps(proposal),
       ...shellStep(

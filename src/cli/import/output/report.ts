@@ -13,7 +13,7 @@ import { describeChartRoles } from '../postgresql/cozystack.ts'
 import type { Proposal } from '../proposal.ts'
 import { distinct, listOf, oneLine } from '../wording.ts'
 import { commandsFor, type ImportStep } from './commands.ts'
-import { describeLeftOut, describeStrategies, PROTECTION_ADVICE } from './explanations.ts'
+import { describeLeftOut, describeStrategies } from './explanations.ts'
 import type { Files } from './files.ts'
 import { bullets, section, wrap } from './layout.ts'
 
@@ -146,11 +146,7 @@ function describeFollowUp(proposal: Proposal): readonly string[] {
   const rotate = commandsFor(proposal).mintonce('rotate', first.login, '-n', first.namespace, '--wait')
   const revoked = proposal.retirements.filter(({ by }) => by !== 'source').map(({ username }) => username)
   const removal = `Remove the old password of ${listOf(revoked)} from the Secrets that no pod reads anymore.`
-  return [
-    ...(revoked.length > 0 ? wrap('  ', removal) : []),
-    ...wrap('  ', PROTECTION_ADVICE),
-    `  To rotate a Login: ${oneLine(rotate)}`,
-  ]
+  return [...(revoked.length > 0 ? wrap('  ', removal) : []), `  To rotate a Login: ${oneLine(rotate)}`]
 }
 
 export interface Managed {

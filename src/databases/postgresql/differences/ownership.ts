@@ -1,5 +1,5 @@
 /** The remedy for the objects that only one user of an entry owns. It lasts only if both users then act as the new owner. */
-import { PROTECTED_LABEL } from '../../../core/labels.ts'
+import { CONFIRM_ADVICE } from '../../../core/confirmation.ts'
 import type { Comparison, Difference } from '../../comparison.ts'
 import { rolesAmong } from '../../privilege.ts'
 import type { AdminUser } from '../admin-user.ts'
@@ -43,15 +43,8 @@ export function adviseOnOwnership(
     rolesAmong(comparison.otherPrivileges).some((role) => role !== owner)
   const first = lacksRoles ? 'run the SQL and grant their other roles to the new owner' : 'run the SQL first'
   const manualStep = `So that new objects belong to both users, ${first}, then set role: ${JSON.stringify(owner)} in the entry in place of access and memberOf, and restart the application. The users' own grants then have no effect, so first give them to that role.`
-  const hasAccess = comparison.levelRole !== undefined
-  return { statements, manualStep: hasAccess ? `${manualStep} ${CONFIRM_EDIT}` : manualStep }
+  return { statements, manualStep: `${manualStep} ${CONFIRM_ADVICE}.` }
 }
-
-/**
- * The advice for replacing `access` with `role` in a protected AccountSet. The admission policy cannot tell that the role
- * has the privileges of the access level.
- */
-const CONFIRM_EDIT = `If the AccountSet has the label ${PROTECTED_LABEL}, remove it in the same edit, and add it back afterward.`
 
 /**
  * Returns the level role as the new owner if the users own only large objects, which are data that the users of an access

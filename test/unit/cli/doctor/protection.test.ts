@@ -1,30 +1,48 @@
 import { expect, test } from 'vitest'
-import { PROTECTED_LABEL } from '../../../../src/core/labels.ts'
-import { ACCOUNT_SET_API_VERSION } from '../../../../src/k8s/crds/account-set.ts'
 import { complaints } from './cases.ts'
 import { createCluster, OPERATOR } from './cluster.ts'
 
-test.each(['ValidatingAdmissionPolicy', 'ValidatingAdmissionPolicyBinding'])(
-  'reports a missing %s only if an AccountSet is labeled as protected',
-  async (kind) => {
-    const cluster = createCluster('apiserver')
-    cluster.add(...OPERATOR, {
-      apiVersion: ACCOUNT_SET_API_VERSION,
-      kind: 'AccountSet',
-      metadata: { name: 'reports', namespace: 'db', labels: { [PROTECTED_LABEL]: 'true' } },
-      spec: { server: { engine: 'postgresql', adminSecret: 'admin' } },
-    })
-    const findings = async () => (await complaints(cluster)).filter((line) => line.includes('protected'))
-    expect(await findings()).toEqual([])
+const POLICY = 'mintonce-risky-edits'
 
-    cluster.remove(kind, 'mintonce-protected')
+function createWithOperator() {
+  const cluster = createCluster('apiserver')
+  cluster.add(...OPERATOR)
+  const findings = async () => (await complaints(cluster)).filter((line) => line.includes('admissionpolicy'))
+  const addFormerPolicy = () =>
+    cluster.add({
+      ...cluster.find('ValidatingAdmissionPolicy', POLICY),
+      metadata: { name: 'mintonce-protected' },
+    })
+  return { cluster, findings, addFormerPolicy }
+}
+
+test.each(['ValidatingAdmissionPolicy', 'ValidatingAdmissionPolicyBinding'])(
+  'reports a missing %s',
+  async (kind) => {
+    const { cluster, findings } = createWithOperator()
+    expect(await findings()).toEqual([])
+    cluster.remove(kind, POLICY)
     expect(await findings()).toEqual([
       expect.stringMatching(
-        `^warning account-sets ${kind.toLowerCase()}/mintonce-protected: is missing, .*risky-edits.yaml$`,
+        `^warning account-sets ${kind.toLowerCase()}/${POLICY}: is missing, .*risky-edits.yaml$`,
       ),
     ])
-
-    cluster.find('AccountSet', 'reports').metadata.labels = {}
-    expect(await findings()).toEqual([])
   },
 )
+
+test('reports the leftover policy for the label "protected"', async () => {
+  const { findings, addFormerPolicy } = createWithOperator()
+  addFormerPolicy()
+  expect(await findings()).toEqual([
+    expect.stringMatching(
+      /^warning account-sets \w+\/mintonce-protected: is left over .* => kubectl delete /,
+    ),
+  ])
+})
+
+test('does not advise deleting that policy while the current one only warns', async () => {
+  const { cluster, findings, addFormerPolicy } = createWithOperator()
+  addFormerPolicy()
+  cluster.find('ValidatingAdmissionPolicyBinding', POLICY).spec.validationActions = ['Warn']
+  expect(await findings()).toEqual([expect.stringContaining(`/${POLICY}: does not deny`)])
+})

@@ -26,7 +26,6 @@ test("the guide shows the output and the files, and the folder's README has the 
   const wordsOf = (text: string) => text.trim().split(/\s+/)
   expect(wordsOf(stdout)).toEqual(wordsOf(codeOf('#existing-output')))
   expect(files['accountset.yaml']?.trim()).toBe(codeOf('#existing-accountset').trim())
-  expect(files['README.md']).toContain('credentials.cozystack.io/protected')
   const blocks = [
     ...(/## Steps.*?\n## /s.exec(files['README.md'] ?? '')?.[0] ?? '')
       .replaceAll(folder, 'shop')
