@@ -44,7 +44,7 @@ function stepsOf(job: string): readonly Step[] {
         lastRelease,
         ...onlyInFullRun(
           ...['argo-rollouts', 'external-secrets', 'flux-values', 'terraform-provider-caller'].map(compile),
-          compile('kubelogin'),
+          ...['argo-cd', 'kubelogin'].map(compile),
           fluxNotificationCrds,
           installGolangMigrate,
           installNodePgMigrate,
