@@ -1341,6 +1341,37 @@ metadata:
   labels:
     app.kubernetes.io/component: operator
     app.kubernetes.io/name: mintonce
+  name: mintonce-deletions
+spec:
+  failurePolicy: Ignore
+  matchConstraints:
+    resourceRules:
+    - apiGroups:
+      - delivery.credentials.cozystack.io
+      apiVersions:
+      - '*'
+      operations:
+      - DELETE
+      resources:
+      - accountsets
+  validations:
+  - expression: variables.logins.size() == 0
+    messageExpression: '''deleting the AccountSet '' + oldObject.metadata.name + ''
+      does not revoke the passwords of the Login '' + variables.logins[0] + (variables.logins.all(login,
+      login == variables.logins[0]) ? '''' : '' and other Logins'') + ''. They keep
+      working, and cannot be rotated or revoked until you apply the AccountSet again.
+      '' + ''See docs/databases/accountsets.md#removing-an-account'''
+  variables:
+  - expression: dyn(oldObject.spec).?accounts.orValue([]).filter(account, has(account.deliverTo)).map(account,
+      string(account.deliverTo))
+    name: logins
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicy
+metadata:
+  labels:
+    app.kubernetes.io/component: operator
+    app.kubernetes.io/name: mintonce
   name: mintonce-operator-authors
 spec:
   failurePolicy: Fail
@@ -1551,77 +1582,13 @@ metadata:
   labels:
     app.kubernetes.io/component: operator
     app.kubernetes.io/name: mintonce
-  name: mintonce-protected
-spec:
-  failurePolicy: Fail
-  matchConditions:
-  - expression: '[oldObject, object].all(set, set.metadata.?labels[?''credentials.cozystack.io/protected''].orValue('''')
-      == ''true'')'
-    name: protected
-  matchConstraints:
-    resourceRules:
-    - apiGroups:
-      - delivery.credentials.cozystack.io
-      apiVersions:
-      - '*'
-      operations:
-      - UPDATE
-      resources:
-      - accountsets
-  validations:
-  - expression: variables.affected.size() == 0
-    messageExpression: variables.risk + '. To confirm the edit, remove the label credentials.cozystack.io/protected,
-      ' + 'and add it back after the edit is applied. If the manifest cannot remove
-      it, first run "kubectl label accountset ' + request.name + ' -n ' + request.namespace
-      + ' credentials.cozystack.io/protected-". See docs/databases/changing-an-accountset.md'
-    reason: Forbidden
-  variables:
-  - expression: dyn(oldObject.spec).?accounts.orValue([]).filter(account, has(account.deliverTo))
-    name: delivered
-  - expression: object.spec.server.?createDatabase.orValue(false) && !oldObject.spec.server.?createDatabase.orValue(false)
-      && oldObject.?status.?conditions.orValue([]).exists(condition, condition.type
-      == 'Ready' && condition.status == 'False')
-    name: mayCreateDatabase
-  - expression: '[''host'', ''port'', ''database'', ''clientHost'', ''clientTLS'']
-      .filter(field, dyn(oldObject.spec.server)[?field] != dyn(object.spec.server)[?field])
-      .map(field, ''spec.server.'' + field) + (variables.mayCreateDatabase ? [''spec.server.createDatabase'']
-      : [])'
-    name: changedFields
-  - expression: '{''read'': [''none''], ''write'': [''none'', ''read''], ''owner'':
-      [''none'', ''read'', ''write'']}'
-    name: levelsBelow
-  - expression: object.spec.?accounts.orValue([]) .map(account, account.?access.orValue('none')
-      + ':' + account.?username.orValue(account.name))
-    name: newLevels
-  - expression: variables.delivered.filter(account, has(account.access) && variables.levelsBelow[account.access]
-      .exists(level, (level + ':' + account.?username.orValue(account.name)) in variables.newLevels))
-    name: lowered
-  - expression: 'variables.changedFields.size() > 0 ? variables.delivered : variables.lowered'
-    name: affected
-  - expression: '(variables.changedFields.size() == 0 ? [] : [''changing '' + variables.changedFields.join('',
-      '')]) + (variables.lowered.size() == 0 ? [] : [''lowering the access of the
-      account '' + string(variables.lowered[0].name) + (variables.lowered.size() ==
-      1 ? '''' : '' (and '' + string(variables.lowered.size() - 1) + '' more)'')])'
-    name: changes
-  - expression: 'variables.changes.join('' and '') + '' can break the workloads that
-      use the Login '' + string(variables.affected[0].deliverTo) + (variables.affected.all(account,
-      account.deliverTo == variables.affected[0].deliverTo) ? '''' : '' and other
-      Logins'')'
-    name: risk
----
-apiVersion: admissionregistration.k8s.io/v1
-kind: ValidatingAdmissionPolicy
-metadata:
-  labels:
-    app.kubernetes.io/component: operator
-    app.kubernetes.io/name: mintonce
   name: mintonce-risky-edits
 spec:
   failurePolicy: Fail
   matchConditions:
-  - expression: '[oldObject, object].exists(set, set.metadata.?labels[?''credentials.cozystack.io/protected''].orValue('''')
-      != ''true'')'
-    name: not-protected
+  - expression: oldObject.metadata.?annotations[?'credentials.cozystack.io/confirm'].orValue('')
+      == object.metadata.?annotations[?'credentials.cozystack.io/confirm'].orValue('')
+    name: not-confirmed
   matchConstraints:
     resourceRules:
     - apiGroups:
@@ -1633,42 +1600,105 @@ spec:
       resources:
       - accountsets
   validations:
-  - expression: variables.affected.size() == 0
-    messageExpression: variables.risk + '. This is only a warning. If the edit is
-      a mistake, revert it. See docs/databases/changing-an-accountset.md'
+  - expression: variables.risks.size() == 0
+    messageExpression: variables.risks.join(', and ') + '. If you intend this, give
+      the annotation credentials.cozystack.io/confirm a new value ' + 'in the same
+      edit, and commit it with the manifest. No part of this edit was applied, so
+      to remove access urgently, ' + 'use "kubectl revoke". See docs/databases/changing-an-accountset.md'
+    reason: Forbidden
   variables:
-  - expression: dyn(oldObject.spec).?accounts.orValue([]).filter(account, has(account.deliverTo))
+  - expression: dyn(oldObject.spec.server)
+    name: oldServer
+  - expression: dyn(object.spec.server)
+    name: newServer
+  - expression: dyn(oldObject.spec).?accounts.orValue([])
+    name: oldAccounts
+  - expression: dyn(object.spec).?accounts.orValue([])
+    name: newAccounts
+  - expression: variables.oldAccounts.filter(account, has(account.deliverTo))
     name: delivered
-  - expression: object.spec.server.?createDatabase.orValue(false) && !oldObject.spec.server.?createDatabase.orValue(false)
-      && oldObject.?status.?conditions.orValue([]).exists(condition, condition.type
-      == 'Ready' && condition.status == 'False')
+  - expression: oldObject.?status.?conditions.orValue([]).filter(condition, condition.type
+      == 'Ready').map(condition, condition.reason)
+    name: reasons
+  - expression: variables.reasons.exists(reason, reason in ['Unreachable', 'TimedOut',
+      'ReadOnly', 'LoginRefused', 'CertificateRefused', 'AdminSecretUnusable'])
+    name: cannotUseServer
+  - expression: '!has(variables.oldServer.clientTLS) && dyn(oldObject).?status.?inheritedClientTLS.hasValue()'
+    name: inheritsTLS
+  - expression: '!has(variables.oldServer.clientTLS) && !variables.inheritsTLS &&
+      variables.newServer.?clientTLS.?mode.orValue('''') == ''unspecified'''
+    name: staysUnspecified
+  - expression: variables.inheritsTLS && variables.oldServer.?tls.?mode.orValue('verify-full')
+      != variables.newServer.?tls.?mode.orValue('verify-full')
+    name: changesInheritedMode
+  - expression: variables.newServer.?createDatabase.orValue(false) && !variables.oldServer.?createDatabase.orValue(false)
+      && variables.reasons.exists(reason, reason != 'Applied')
     name: mayCreateDatabase
-  - expression: '[''host'', ''port'', ''database'', ''clientHost'', ''clientTLS'']
-      .filter(field, dyn(oldObject.spec.server)[?field] != dyn(object.spec.server)[?field])
-      .map(field, ''spec.server.'' + field) + (variables.mayCreateDatabase ? [''spec.server.createDatabase'']
-      : [])'
+  - expression: 'variables.delivered.size() == 0 ? [] : ((variables.cannotUseServer
+      ? [] : [''host'', ''port'']) + [''database'', ''clientHost''] + (variables.staysUnspecified
+      ? [] : [''clientTLS''])) .filter(field, variables.oldServer[?field] != variables.newServer[?field])
+      + (variables.changesInheritedMode ? [''tls.mode''] : []) + (variables.mayCreateDatabase
+      ? [''createDatabase''] : [])'
     name: changedFields
-  - expression: '{''read'': [''none''], ''write'': [''none'', ''read''], ''owner'':
-      [''none'', ''read'', ''write'']}'
-    name: levelsBelow
-  - expression: object.spec.?accounts.orValue([]) .map(account, account.?access.orValue('none')
-      + ':' + account.?username.orValue(account.name))
-    name: newLevels
-  - expression: variables.delivered.filter(account, has(account.access) && variables.levelsBelow[account.access]
-      .exists(level, (level + ':' + account.?username.orValue(account.name)) in variables.newLevels))
-    name: lowered
-  - expression: 'variables.changedFields.size() > 0 ? variables.delivered : variables.lowered'
+  - expression: variables.newAccounts.map(account, account.?username.orValue(account.name))
+    name: newUsernames
+  - expression: 'variables.delivered.map(account, [account] + (account.?users.orValue(2)
+      == 2 && !account.?dualPassword.orValue(false) ? ['''', ''-a'', ''-b''] : [''''])
+      .map(suffix, variables.newUsernames.indexOf(account.?username.orValue(account.name)
+      + suffix)) .filter(index, index >= 0).map(index, variables.newAccounts[index]))
+      .filter(pair, pair.size() > 1)'
+    name: pairs
+  - expression: '[''none'', ''read'', ''write'', ''owner'']'
+    name: levels
+  - expression: variables.pairs.filter(pair, variables.levels.indexOf(pair[1].?access.orValue('none'))
+      < variables.levels.indexOf(pair[0].?access.orValue('none')) || (has(pair[0].role)
+      && pair[0].role != pair[1].?role.orValue('')) || !sets.contains(pair[1].?memberOf.orValue([]),
+      pair[0].?memberOf.orValue([])) || !sets.contains(pair[1].?privileges.orValue([]),
+      pair[0].?privileges.orValue([]))) .map(pair, pair[0])
+    name: reduced
+  - expression: 'sets.contains(variables.newServer.?additionalDatabases.orValue([]),
+      variables.oldServer.?additionalDatabases.orValue([])) ? [] : variables.delivered.filter(account,
+      has(account.access))'
+    name: losingDatabase
+  - expression: '[variables.oldAccounts.filter(account, account.?adopt.orValue(false)),
+      variables.newAccounts].map(accounts, [''-a'', ''-b''].map(suffix, accounts.map(account,
+      request.name + ''.'' + account.name + (account.?dualPassword.orValue(false)
+      || account.?users.orValue(has(account.deliverTo) ? 2 : 1) == 2 ? suffix : ''''))))
+      .map(halves, halves[0] + halves[1])'
+    name: credentials
+  - expression: dyn(oldObject).?status.?users.orValue([]).filter(user, user.?hasOtherPassword.orValue(false)
+      && user.credential in variables.credentials[0] && !(user.credential in variables.credentials[1]))
+    name: erased
+  - expression: 'variables.changedFields.size() > 0 ? variables.delivered : variables.reduced
+      + variables.losingDatabase'
     name: affected
-  - expression: '(variables.changedFields.size() == 0 ? [] : [''changing '' + variables.changedFields.join('',
-      '')]) + (variables.lowered.size() == 0 ? [] : [''lowering the access of the
-      account '' + string(variables.lowered[0].name) + (variables.lowered.size() ==
-      1 ? '''' : '' (and '' + string(variables.lowered.size() - 1) + '' more)'')])'
+  - expression: '(variables.changedFields.size() == 0 ? [] : [''changing '' + variables.changedFields.map(field,
+      ''spec.server.'' + field).join('', '')]) + (variables.losingDatabase.size()
+      == 0 ? [] : [''removing an item of spec.server.additionalDatabases'']) + (variables.reduced.size()
+      == 0 ? [] : [''reducing the privileges of the account '' + string(variables.reduced[0].name)
+      + (variables.reduced.size() == 1 ? '''' : '' (and '' + string(variables.reduced.size()
+      - 1) + '' more)'')])'
     name: changes
-  - expression: 'variables.changes.join('' and '') + '' can break the workloads that
-      use the Login '' + string(variables.affected[0].deliverTo) + (variables.affected.all(account,
-      account.deliverTo == variables.affected[0].deliverTo) ? '''' : '' and other
-      Logins'')'
-    name: risk
+  - expression: '(variables.affected.size() == 0 ? [] : [variables.changes.join(''
+      and '') + '' can break the workloads that use the Login '' + string(variables.affected[0].deliverTo)
+      + (variables.affected.all(account, account.deliverTo == variables.affected[0].deliverTo)
+      ? '''' : '' and other Logins'')]) + (variables.erased.size() == 0 ? [] : [''removing
+      the account '' + string(variables.erased[0].credential) + (variables.erased.size()
+      == 1 ? '''' : '' (and '' + string(variables.erased.size() - 1) + '' more)'')
+      + '' can erase the password that its user had before it was adopted''])'
+    name: risks
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicyBinding
+metadata:
+  labels:
+    app.kubernetes.io/component: operator
+    app.kubernetes.io/name: mintonce
+  name: mintonce-deletions
+spec:
+  policyName: mintonce-deletions
+  validationActions:
+  - Warn
 ---
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicyBinding
@@ -1712,23 +1742,11 @@ metadata:
   labels:
     app.kubernetes.io/component: operator
     app.kubernetes.io/name: mintonce
-  name: mintonce-protected
-spec:
-  policyName: mintonce-protected
-  validationActions:
-  - Deny
----
-apiVersion: admissionregistration.k8s.io/v1
-kind: ValidatingAdmissionPolicyBinding
-metadata:
-  labels:
-    app.kubernetes.io/component: operator
-    app.kubernetes.io/name: mintonce
   name: mintonce-risky-edits
 spec:
   policyName: mintonce-risky-edits
   validationActions:
-  - Warn
+  - Deny
 ---
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
