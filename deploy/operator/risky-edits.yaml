@@ -103,7 +103,7 @@ spec:
     # The Credentials of the old adopted entries, and those of all new entries. Renaming an entry removes its Credentials.
     - name: credentials
       expression: >-
-        [variables.oldAccounts.filter(account, account.?adopt.orValue(false)), variables.newAccounts].map(accounts,
+        [dyn(variables.oldAccounts.filter(account, account.?adopt.orValue(false))), variables.newAccounts].map(accounts,
         ['-a', '-b'].map(suffix, accounts.map(account, request.name + '.' + account.name
         + (account.?dualPassword.orValue(false) || account.?users.orValue(has(account.deliverTo) ? 2 : 1) == 2 ? suffix : ''))))
         .map(halves, halves[0] + halves[1])

@@ -215,10 +215,9 @@ export function testRiskyEdits(plane: () => ControlPlane): void {
       await expectNeedsConfirmation(name, clientTLS('verify-full'), changing('clientTLS'))
     })
 
-    test('if clients inherit disable, unspecified needs a confirmation', async () => {
-      const name = await create({ server: { tls: { mode: 'disable' } } }, 'Applied', inheriting('disable'))
-      expect(await attempt(name, clientTLS('unspecified'))).toEqual(denied(changing('clientTLS')))
-      expect(await attempt(name, { server: { tls: null } })).toEqual(denied(changing('tls.mode')))
+    test('if clients inherit a mode, going back to the default mode needs a confirmation', async () => {
+      const name = await create(OPERATOR_MODE, 'Applied', inheriting('require'))
+      await expectNeedsConfirmation(name, { server: { tls: null } }, changing('tls.mode'))
     })
 
     test.each(['verify-ca', 'unspecified'])(

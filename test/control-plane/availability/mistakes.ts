@@ -99,7 +99,7 @@ export const MISTAKES: readonly Mistake[] = [
   { name: 'a typo in the database of the admin Secret', ...MARIADB, edit: adminSecret({ dbname: 'shopx' }), ...NO_ADDRESS },
   { name: 'a typo in the admin username', edit: adminSecret({ username: 'mintocne' }), set: 'LoginRefused', ...WAITS },
   { name: 'a typo in adminSecret', edit: server({ adminSecret: 'amdin' }), set: 'AdminSecretUnusable', ...WAITS },
-  { name: 'a TLS mode that rejects the certificate', edit: server({ tls: { mode: 'verify-full' } }), set: 'CertificateRefused', ...WAITS },
+  { name: 'a TLS mode that rejects the certificate', edit: server({ tls: { mode: 'verify-full' } }), isRisky: true, set: 'CertificateRefused', ...WAITS },
 
   { name: 'a typo in deliverTo', edit: entry({ deliverTo: 'shop/odrers' }), login: 'WaitingForAccount' },
   { name: 'a typo in the accounts of the Login', edit: names('orders.wbe-a', 'orders.wbe-b'), login: 'WaitingForAccount' },

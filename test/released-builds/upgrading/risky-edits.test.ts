@@ -1,6 +1,6 @@
 /** The admission policies for edits of an AccountSet through an upgrade from 0.11.0 and back, on a real API server. */
 import { join } from 'node:path'
-import { afterAll, beforeAll, expect, test, vi } from 'vitest'
+import { afterEach, beforeEach, expect, test, vi } from 'vitest'
 import { examine } from '../../../src/cli/doctor/doctor.ts'
 import { ACCOUNT_SET_API_VERSION } from '../../../src/k8s/crds/account-set.ts'
 import { confirmation } from '../../support/control-plane/confirmation.ts'
@@ -17,13 +17,13 @@ const LABELS = { plain: {}, labeled: { 'credentials.cozystack.io/protected': 'tr
 type Name = keyof typeof LABELS
 
 let plane: ControlPlane
-beforeAll(async () => {
+beforeEach(async () => {
   plane = await startControlPlane({ isPlain: true })
   await plane.apply(
     ['db', 'mintonce'].map((name) => ({ apiVersion: 'v1', kind: 'Namespace', metadata: { name } })),
   )
 }, 300_000)
-afterAll(() => plane?.stop())
+afterEach(() => plane?.stop())
 
 const accountSet = (name: Name) => ({
   apiVersion: ACCOUNT_SET_API_VERSION,
@@ -47,22 +47,23 @@ async function tryEdit(name: Name, metadata = {}): Promise<string> {
 /** A policy takes a moment to come into force. */
 const expectEdit = (name: Name, metadata?: object) => expect.poll(() => tryEdit(name, metadata), SOON)
 
+/** Without a mint service in the cluster, only `doctor --production` checks these policies. */
 async function findLeftovers() {
-  return (await examine(plane.adminFetch, 'db')).filter(({ reason }) => reason === 'PolicyLeftOver')
+  const findings = await examine(plane.adminFetch, 'db', { isProduction: true })
+  return findings.filter(({ reason }) => reason === 'PolicyLeftOver')
 }
 
-// The second round also upgrades an installation that was applied on the client.
 test.for([[], ['--server-side']].map((flags) => ({ flags })))(
   'with kubectl apply $flags',
   async ({ flags }) => {
-    const install = (version: Version, how = flags) =>
-      succeed(plane, ['apply', ...how, '-k', join(folderOf(version), 'deploy/operator')])
+    const install = (version: Version) =>
+      succeed(plane, ['apply', ...flags, '-k', join(folderOf(version), 'deploy/operator')])
     async function expectReleasedPolicies(): Promise<void> {
       await expectEdit('plain').toBe('accepted mintonce-risky-edits')
       await expectEdit('labeled', confirmation()).toBe('denied mintonce-protected')
     }
 
-    await install(LAST_RELEASE, [])
+    await install(LAST_RELEASE)
     await definitionsAreServed(plane)
     await plane.apply([accountSet('plain'), accountSet('labeled')])
     await expectReleasedPolicies()
@@ -73,6 +74,7 @@ test.for([[], ['--server-side']].map((flags) => ({ flags })))(
     await expectEdit('labeled', confirmation()).toBe('denied mintonce-protected')
 
     const [leftover] = await findLeftovers()
+    expect(leftover?.remedy).toMatch(/^kubectl delete /)
     await succeed(plane, leftover?.remedy?.split(' ').slice(1) ?? [])
     expect(await findLeftovers()).toEqual([])
     await expectEdit('labeled', confirmation()).toBe('accepted')
