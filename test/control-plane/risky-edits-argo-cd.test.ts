@@ -5,7 +5,6 @@ import { createApplication, startArgoCd } from '../support/control-plane/argo-cd
 import { build } from '../support/control-plane/shipped.ts'
 import { type ControlPlane, startControlPlane } from '../support/control-plane/start.ts'
 import { type Anything, adminOf } from '../support/kube.ts'
-import type { Daemon } from '../support/processes/daemon.ts'
 import { goTools } from '../support/tools/go.ts'
 import { confirmed, manifestOf, NAMESPACE, RISKY_EDITS, report, SPEC, TYPO } from './risky-edit-cases.ts'
 
@@ -16,16 +15,16 @@ const PATIENCE = { timeout: 180_000, interval: 250 }
 await goTools('argo-cd')
 
 let plane: ControlPlane
-let daemons: readonly Daemon[] = []
+let stopArgoCd: () => Promise<void>
 beforeAll(async () => {
   plane = await startControlPlane({ isPlain: true })
   await plane.apply(await build('deploy/base', plane))
   await installOperator(plane)
   await plane.apply([{ apiVersion: 'v1', kind: 'Namespace', metadata: { name: NAMESPACE } }])
-  daemons = await startArgoCd(plane)
+  stopArgoCd = await startArgoCd(plane)
 })
 afterAll(async () => {
-  await Promise.all(daemons.map((daemon) => daemon.end()))
+  await stopArgoCd?.()
   await plane?.stop()
 })
 
@@ -37,8 +36,8 @@ describe.for([
   const read = (): Promise<Anything> => adminOf(plane.adminFetch).get(`${setsIn(NAMESPACE)}/${name}`)
 
   /** Waits for the sync of a commit. Returns its outcome, and the spec afterward. */
-  async function sync(pushed: ReturnType<typeof application.revert>) {
-    const { phase, message } = await vi.waitUntil(await pushed, PATIENCE)
+  async function sync(committed: ReturnType<typeof application.revert>) {
+    const { phase, message } = await vi.waitUntil(await committed, PATIENCE)
     return { phase, message, spec: (await read()).spec }
   }
   const synced = (spec: unknown) => ({ phase: 'Succeeded', message: expect.any(String), spec })

@@ -1,5 +1,5 @@
 /** The real Argo CD: its application controller, its repo server and Redis, with a Git repository on disk. */
-import { mkdir, writeFile } from 'node:fs/promises'
+import { mkdir, readFile, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { type Anything, adminOf } from '../kube.ts'
 import { succeed } from '../processes/command.ts'
@@ -15,8 +15,10 @@ const NAMESPACE = 'argocd'
 const API_VERSION = 'argoproj.io/v1alpha1'
 const HOST = '127.0.0.1'
 
+const source = (path: string) => goSource('argo-cd', 'github.com/argoproj/argo-cd/v3', path)
+
 async function configure(plane: ControlPlane): Promise<void> {
-  const crds = await goSource('argo-cd', 'github.com/argoproj/argo-cd/v3', 'manifests/crds')
+  const crds = await source('manifests/crds')
   await plane.apply(
     await readManifests(...['application', 'appproject'].map((name) => join(crds, `${name}-crd.yaml`))),
   )
@@ -44,16 +46,20 @@ async function configure(plane: ControlPlane): Promise<void> {
   ])
 }
 
-/** Installs the CRDs, and runs Argo CD as the cluster administrator. */
+/** Installs the CRDs, and runs Argo CD as the cluster administrator. Returns a function that stops it. */
 export async function startArgoCd(plane: ControlPlane) {
   const program = join(await goTools('argo-cd'), 'argo-cd')
   const { redisServer } = await installEngines()
   await configure(plane)
   const [redis, repo, metrics] = await freePorts(3)
   const folder = join(plane.folder, 'argo-cd')
-  await mkdir(folder)
+  const plugins = join(folder, 'plugins')
+  await mkdir(plugins, { recursive: true })
+  // The repo server runs this script of its image for every commit. Go's cache has it without the executable bit.
+  const script = 'git-verify-wrapper.sh'
+  await writeFile(join(folder, script), await readFile(await source(`hack/${script}`)), { mode: 0o755 })
   const env = {
-    PATH: process.env.PATH,
+    PATH: `${folder}:${process.env.PATH}`,
     HOME: folder,
     TMPDIR: folder,
     KUBECONFIG: plane.kubeconfig,
@@ -61,12 +67,12 @@ export async function startArgoCd(plane: ControlPlane) {
     ARGOCD_FAKE_IN_CLUSTER: 'true',
     ARGOCD_GPG_ENABLED: 'false',
     ARGOCD_ASK_PASS_SOCK: join(folder, 'ask-pass'),
-    ARGOCD_PLUGINSOCKFILEPATH: folder,
+    ARGOCD_PLUGINSOCKFILEPATH: plugins,
   }
   const log = (name: string) => join(folder, `${name}.log`)
   const start = (name: string, ...flags: readonly string[]) =>
     startDaemon(name, program, [name, `--redis=${HOST}:${redis}`, ...flags], log(name), env)
-  return Promise.all([
+  const daemons = await Promise.all([
     startDaemon(
       'redis',
       redisServer,
@@ -80,6 +86,8 @@ export async function startArgoCd(plane: ControlPlane) {
       `--metrics-address=${HOST}`,
       `--metrics-port=${metrics}`,
       '--disable-tls',
+      '--client-ca-path=',
+      '--revision-cache-expiration=1s',
     ),
     start(
       'argocd-application-controller',
@@ -88,10 +96,15 @@ export async function startArgoCd(plane: ControlPlane) {
       `--repo-server=${HOST}:${repo}`,
       '--repo-server-plaintext',
       '--metrics-port=-1',
-      '--app-resync=2',
+      '--app-resync=1',
       '--app-resync-jitter=0',
     ),
   ])
+  return async function stop(): Promise<void> {
+    await Promise.all(daemons.map((daemon) => daemon.end()))
+    // The repo server makes its clones unreadable, so that only root could delete them.
+    await succeed('chmod', ['-R', 'u+rwx', folder])
+  }
 }
 
 /** Creates a Git repository with one manifest, and an Application that syncs it automatically. */
@@ -117,12 +130,9 @@ export async function createApplication(plane: ControlPlane, name: string, syncO
     },
   })
 
-  /** Does what a webhook does, and returns a function that reads the result of syncing the last commit, if it has one. */
-  async function push(): Promise<() => Promise<Anything>> {
+  /** Returns a function that reads the result of syncing the last commit. It is undefined until that sync has finished. */
+  async function watchSync(): Promise<() => Promise<Anything>> {
     const revision = (await git('rev-parse', 'HEAD')).trim()
-    await admin.change(`${applications}/${name}`, ({ metadata }) => {
-      metadata.annotations = { 'argocd.argoproj.io/refresh': 'normal' }
-    })
     return async () => {
       const state = (await admin.get(`${applications}/${name}`)).status?.operationState
       return state?.syncResult?.revision === revision && state.finishedAt ? state : undefined
@@ -134,11 +144,11 @@ export async function createApplication(plane: ControlPlane, name: string, syncO
       await writeFile(join(cwd, 'manifest.json'), JSON.stringify(manifest))
       await git('add', '.')
       await git('commit', '--message=edit')
-      return push()
+      return watchSync()
     },
     async revert() {
       await git('revert', '--no-edit', 'HEAD')
-      return push()
+      return watchSync()
     },
   }
 }

@@ -2,6 +2,8 @@ module mintonce.test/support/tools/go/argo-cd
 
 go 1.26.3
 
+tool mintonce.test/support/tools/go/argo-cd
+
 require (
 	github.com/argoproj/argo-cd/v3 v3.5.3
 	github.com/sirupsen/logrus v1.9.4
