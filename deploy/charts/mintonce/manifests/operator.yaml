@@ -1660,7 +1660,7 @@ spec:
       variables.oldServer.?additionalDatabases.orValue([])) ? [] : variables.delivered.filter(account,
       has(account.access))'
     name: losingDatabase
-  - expression: '[variables.oldAccounts.filter(account, account.?adopt.orValue(false)),
+  - expression: '[dyn(variables.oldAccounts.filter(account, account.?adopt.orValue(false))),
       variables.newAccounts].map(accounts, [''-a'', ''-b''].map(suffix, accounts.map(account,
       request.name + ''.'' + account.name + (account.?dualPassword.orValue(false)
       || account.?users.orValue(has(account.deliverTo) ? 2 : 1) == 2 ? suffix : ''''))))
