@@ -62,6 +62,7 @@ const SHARED = {
 }
 
 const withEveryPod = ({ logins, operator, ...values }: Anything) => ({
+  rbac: { allNamespaces: true },
   ...values,
   logins: { enabled: true, ...logins },
   operator: { enabled: true, rotateAdmin: ROTATE_ADMIN, ...operator },

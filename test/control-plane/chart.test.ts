@@ -37,14 +37,45 @@ test('has the version of the package', async () => {
   expect(metadata).toMatchObject({ version: VERSION, appVersion: VERSION })
 })
 
+const ALL = '--set=rbac.allNamespaces=true'
+
 test('passes helm lint', async () => {
-  expect(await helm('lint', '--strict')).toContain('0 chart(s) failed')
+  expect(await helm('lint', '--strict', ALL)).toContain('0 chart(s) failed')
 })
 
 test.each([
   ['', IMAGE],
   ['registry.example.org/other:1', 'registry.example.org/other:1'],
 ])('with image=%j, all three components use %s', async (value, image) => {
-  const yaml = await helm('template', `--set=logins.enabled=true,operator.enabled=true,image=${value}`)
+  const yaml = await helm('template', ALL, `--set=logins.enabled=true,operator.enabled=true,image=${value}`)
   expect(yaml.match(/(?<= image: ).*/g)).toEqual([image, image, image])
 })
+
+const CHOICE = /rbac\.namespaces=\{db\}.*rbac\.allNamespaces=true/s
+const PLATFORMS = ['platform', 'platform-cert-manager', 'platform-knative']
+
+test.each(['standalone', 'knative', 'cozystack'])(
+  'the variant %s requires a choice of namespaces',
+  (variant) => expect(helm('template', `--set=variant=${variant}`)).rejects.toThrow(CHOICE),
+)
+
+test.each([
+  '{"namespaces": []}',
+  '{"namespaces": [], "allNamespaces": true}',
+  '{"namespaces": null, "allNamespaces": null}',
+])('rbac: %s is not a choice of namespaces', (rbac) =>
+  expect(helm('template', `--set-json=rbac=${rbac}`)).rejects.toThrow(CHOICE),
+)
+
+test.each([...PLATFORMS.map((name) => `variant=${name}`), 'rbac.allNamespaces=true,rbac.namespaces=null'])(
+  'with %s, the components serve all namespaces',
+  async (values) => {
+    const objects = objectsIn(
+      await helm('template', `--set=logins.enabled=true,operator.enabled=true,${values}`),
+    )
+    const bindings = objects.filter(({ kind }) => kind === 'ClusterRoleBinding')
+    expect(bindings.map(({ metadata }) => metadata.name)).toEqual(
+      expect.arrayContaining(['mintonce:engines', 'mintonce:logins:applications', 'mintonce:operator']),
+    )
+  },
+)

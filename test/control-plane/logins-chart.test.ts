@@ -35,7 +35,7 @@ afterAll(() => {
 const helm = (line: string, values: object = {}) =>
   succeed('helm', `${line} -n mintonce -f -`.split(' '), {
     cwd: plane.folder,
-    stdin: JSON.stringify(values),
+    stdin: JSON.stringify({ rbac: { allNamespaces: true }, ...values }),
   })
 const kubectl = async (line: string) => (await plane.kubectl(line.split(' '))).stdout.trim()
 

@@ -33,7 +33,7 @@ afterAll(() => {
 })
 
 async function render(values: object): Promise<Anything[]> {
-  const options = { cwd: plane.folder, stdin: JSON.stringify(values) }
+  const options = { cwd: plane.folder, stdin: JSON.stringify({ rbac: { allNamespaces: true }, ...values }) }
   const yaml = await succeed('helm', 'template mintonce-chart.tgz -n mintonce -f -'.split(' '), options)
   return objectsIn(yaml).filter(({ metadata }) => metadata.name.includes('rotate-admin'))
 }

@@ -71,7 +71,9 @@ export async function buildChart(folder: string) {
   const [helm, kubectl] = [await program('helm'), await program('kubectl')]
   vi.stubEnv('PATH', [dirname(helm), dirname(kubectl), process.env.PATH].join(':'))
   await writeManifests(folder, IMAGE).finally(vi.unstubAllEnvs)
-  const args = 'template mintonce-chart.tgz -n mintonce --kubeconfig /dev/null -f -'.split(' ')
+  const line =
+    'template mintonce-chart.tgz -n mintonce --kubeconfig /dev/null --set rbac.allNamespaces=true -f -'
+  const args = line.split(' ')
   return async (values: object): Promise<readonly Anything[]> =>
     objectsIn(await succeed(helm, args, { cwd: folder, stdin: JSON.stringify(values) }))
 }

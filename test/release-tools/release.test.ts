@@ -32,8 +32,9 @@ const byName = (yaml: string): Anything =>
       .map((each) => each.toJS())
       .map((each) => [`${each.kind}/${each.metadata.name}`, each]),
   )
+const ALL = '--set rbac.allNamespaces=true'
 const chart = async (flags = '') =>
-  byName(await sh(`helm template release/mintonce-chart.tgz -n mintonce ${flags}`))
+  byName(await sh(`helm template release/mintonce-chart.tgz -n mintonce ${ALL} ${flags}`))
 
 let version: string
 
@@ -70,7 +71,9 @@ test('npm version keeps the committed chart up to date', async () => {
     version,
     appVersion: version,
   })
-  const rendered = await sh('helm template deploy/charts/mintonce -n mintonce --set operator.enabled=true')
+  const rendered = await sh(
+    `helm template deploy/charts/mintonce -n mintonce ${ALL} --set operator.enabled=true`,
+  )
   expect(byName(rendered)).toEqual(await chart('--set operator.enabled=true'))
 })
 
@@ -141,7 +144,8 @@ describe('the chart', () => {
     await sh(`mkdir -p release/parent/charts && cp release/mintonce-chart.tgz release/parent/charts
       echo '{apiVersion: v2, name: parent, version: 1.0.0}' > release/parent/Chart.yaml`)
     const mark = 'credentials.cozystack.io/subchart'
-    expect(await sh('helm template release/parent -n mintonce && rm -r release/parent')).toContain(mark)
+    const template = 'helm template release/parent -n mintonce --set mintonce.rbac.allNamespaces=true'
+    expect(await sh(`${template} && rm -r release/parent`)).toContain(mark)
     expect(JSON.stringify(await chart())).not.toContain(mark)
   })
 

@@ -1,5 +1,5 @@
 /**
- * Starts with Helm's defaults, three application namespaces and an existing server that accepts only TLS, and follows the
+ * Starts with a Helm release for all namespaces, three application namespaces and an existing server that accepts only TLS, and follows the
  * remedies of `doctor --production`. The tests build on each other.
  */
 import { readFile } from 'node:fs/promises'
@@ -127,7 +127,7 @@ beforeAll(async () => {
   await withoutOperator()
   await withoutMintonce()
   page = await openWithBuild('examples/production/README.md')
-  const values = `image=${process.env.TEST_IMAGE},logins.enabled=true,operator.enabled=true`
+  const values = `image=${process.env.TEST_IMAGE},logins.enabled=true,operator.enabled=true,rbac.allNamespaces=true`
   await Promise.all([inClone(`${UPGRADE} --create-namespace --wait --set ${values}`), startServer()])
 })
 

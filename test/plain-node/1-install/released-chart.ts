@@ -4,7 +4,7 @@ import { succeed } from '../../support/processes/command.ts'
 import { program } from '../../support/tools/programs.ts'
 import { buildRelease, LAST_RELEASE } from '../../support/tools/releases.ts'
 
-/** Builds the chart of the last release with that release's own script, and installs all three components from it. */
+/** Builds the chart of the last release with that release's own script, and installs all three components for all namespaces. */
 export async function installReleasedChart(kubeconfig: string, image: string): Promise<void> {
   await using out = await scratchFolder()
   const tools = [await program('kubectl'), await program('helm')].map(dirname)
@@ -19,7 +19,7 @@ export async function installReleasedChart(kubeconfig: string, image: string): P
     `--kubeconfig=${kubeconfig}`,
     '--namespace=mintonce',
     '--create-namespace',
-    '--set=logins.enabled=true,operator.enabled=true',
+    '--set=logins.enabled=true,operator.enabled=true,rbac.allNamespaces=true',
   ]
   await succeed('helm', ['install', 'mintonce', join(out.path, 'mintonce-chart.tgz'), ...flags], options)
 }

@@ -112,7 +112,12 @@ const valueFiles = globSync('values/*.yaml', { cwd: PROGRAMS })
 
 test.each(valueFiles)('%s has the same effect', (file) => {
   const { variant = 'standalone', logins, operator, ...values } = readYaml(PROGRAMS, file)
-  const plain = { variant, logins: { enabled: true }, operator: { enabled: true } }
+  const plain = {
+    variant,
+    rbac: { allNamespaces: true },
+    logins: { enabled: true },
+    operator: { enabled: true },
+  }
   return expectSameEffect(helm, plain, {
     ...values,
     variant,

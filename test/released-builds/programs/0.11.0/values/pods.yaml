@@ -1,3 +1,4 @@
+rbac: { allNamespaces: true }
 image: registry.example.org/mintonce:ours
 imagePullSecrets: [{ name: registry }]
 env:
