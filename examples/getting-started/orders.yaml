@@ -5,11 +5,11 @@ spec:
   server:
     engine: postgresql
     host: orders
-    adminSecret: orders-admin # the Secret from which the server takes its superuser's password
+    adminSecret: orders-admin # the credentials of a least-privilege admin user
     database: app
     createDatabase: true
-    # Encrypts only the operator's connection. Applications may still use plaintext: see docs/applications/connecting-your-application.md
-    tls: { mode: require } # the example's certificate is self-signed
+    tls: { caSecret: orders-ca } # the operator verifies the server with this CA
+    clientTLS: { mode: verify-full } # and so do applications and people
   accounts:
     - name: web # an application: orders.web-a and orders.web-b alternate
       access: owner

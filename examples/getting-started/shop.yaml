@@ -5,13 +5,13 @@ metadata:
 ---
 apiVersion: delivery.credentials.cozystack.io/v1alpha1
 kind: Login
-metadata:
-  name: orders
-  namespace: shop
+metadata: { name: orders, namespace: shop }
 spec:
   credentials:
     namespace: db
     names: [orders.web-a, orders.web-b]
+  secret:
+    caFile: /etc/database/ca.crt # where the pods mount the server's CA
 ---
 apiVersion: apps/v1
 kind: Deployment
@@ -41,3 +41,10 @@ spec:
           readinessProbe:
             exec: { command: [test, -e, /tmp/ready] }
             periodSeconds: 1
+          volumeMounts:
+            - { name: database, mountPath: /etc/database, readOnly: true }
+      volumes:
+        - name: database
+          secret:
+            secretName: orders
+            items: [{ key: ca.crt, path: ca.crt }]

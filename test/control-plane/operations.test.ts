@@ -108,7 +108,12 @@ async function readManifests(): Promise<string> {
   )
   const metadata = { name: 'orders-admin', namespace: 'db' }
   const adminSecret = { apiVersion: 'v1', kind: 'Secret', metadata, stringData: { password: 'by hand' } }
-  const items = [...objects, jane, guest, accountSet, adminSecret]
+  const caSecret = {
+    ...adminSecret,
+    metadata: { ...metadata, name: 'orders-ca' },
+    stringData: { 'ca.crt': 'CA' },
+  }
+  const items = [...objects, jane, guest, accountSet, adminSecret, caSecret]
     .filter(({ kind }) => kind !== 'Cluster' && kind !== 'Deployment')
     .map((each) => (each.kind === 'Login' ? adaptLogin(each) : each))
   return JSON.stringify({ apiVersion: 'v1', kind: 'List', items })

@@ -1,9 +1,11 @@
 /** The README's quick start without a node: the shipped permissions and policies, the operator, PostgreSQL and the AccountSet. */
+import { readFile } from 'node:fs/promises'
 import { installOperator } from '../support/control-plane/account-set-place.ts'
 import { installPermissions } from '../support/control-plane/readme-cluster.ts'
 import { type ControlPlane, startControlPlane } from '../support/control-plane/start.ts'
 import { startPostgresql } from '../support/databases/postgresql.ts'
 import { type DatabaseServer, type Login, runOnce } from '../support/databases/server.ts'
+import { codeOf } from '../support/pages/code.ts'
 import { readObjects } from '../support/pages/page.ts'
 import { startProgram } from '../support/processes/program.ts'
 import { builtFile } from '../support/tools/own-build.ts'
@@ -32,7 +34,7 @@ export async function startQuickStart(apiServerFlags: readonly string[] = []): P
     stops.push(() => operator.stop())
     await applyAccountSet(plane, postgres)
     const canLogIn = ({ username, password }: Login) =>
-      postgres.connect(username, password).then(
+      postgres.connect(username, password, { database: 'app' }).then(
         (client) => runOnce(client, 'SELECT 1').then(() => true),
         () => false,
       )
@@ -44,15 +46,22 @@ export async function startQuickStart(apiServerFlags: readonly string[] = []): P
 }
 
 async function applyAccountSet(plane: ControlPlane, postgres: DatabaseServer): Promise<void> {
-  const { host, port, database, username, password } = postgres.endpoint
-  // As in the example, the admin user is a superuser.
-  await postgres.asAdmin(`ALTER ROLE "${username}" SUPERUSER`)
+  const { host, port, username, password } = postgres.endpoint
+  // As in the example, the operator creates the database.
+  await postgres.asAdmin(codeOf('#login-postgresql-createdb'))
+  const ca = await readFile(postgres.authority.certFile, 'utf8')
   const [set] = await readObjects('examples/getting-started/orders.yaml')
-  Object.assign(set.spec.server, { host, port, database })
-  const metadata = { namespace: 'db', name: set.spec.server.adminSecret }
+  Object.assign(set.spec.server, { host, port })
+  const secret = (name: string, stringData: object) => ({
+    apiVersion: 'v1',
+    kind: 'Secret',
+    metadata: { namespace: 'db', name },
+    stringData,
+  })
   await plane.apply([
     { apiVersion: 'v1', kind: 'Namespace', metadata: { name: 'db' } },
-    { apiVersion: 'v1', kind: 'Secret', metadata, stringData: { username, password } },
+    secret(set.spec.server.adminSecret, { username, password }),
+    secret(set.spec.server.tls.caSecret, { 'ca.crt': ca }),
     set,
   ])
   const orders = ['-n', 'db', 'accountset/orders']

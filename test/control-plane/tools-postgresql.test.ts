@@ -8,7 +8,7 @@ import { EXPIRES_LABEL } from '../../src/credentials/secret/expiry-time.ts'
 import { installPostgresql, startPostgresql } from '../support/databases/postgresql.ts'
 import { type DatabaseServer, HOST, newPassword, type Rows } from '../support/databases/server.ts'
 import { codeOf } from '../support/pages/code.ts'
-import { readText } from '../support/pages/page.ts'
+import { readObjects } from '../support/pages/page.ts'
 import { installGolangMigrate, installNodePgMigrate } from '../support/tools/migration-tools.ts'
 import {
   certifyService,
@@ -36,7 +36,9 @@ beforeAll(async () => {
     certFile: await show('ssl_cert_file'),
     keyFile: await show('ssl_key_file'),
   })
-  await writeFile(await show('hba_file'), await readText('examples/production/quick-start/pg_hba.conf'))
+  const example = await readObjects('examples/getting-started/database.yaml')
+  const { data } = example.find(({ kind }) => kind === 'ConfigMap')
+  await writeFile(await show('hba_file'), data['pg_hba.conf'])
   await production.asAdmin('SELECT pg_reload_conf()')
   place = await startToolsPlace(production)
 })

@@ -136,7 +136,7 @@ test.each(['master user', 'superuser'])(
     await neighbor.apply()
     await (await neighbor.enter(ofNeighbor.owner)).query(ORDERS)
 
-    const script = await readFile(join(ROOT, 'examples/production/quick-start/admin-user.sql'), 'utf8')
+    const script = await readFile(join(ROOT, 'examples/account-sets/admin-user.sql'), 'utf8')
     await expect(server.psql(previous, 'postgres', script.replace('db/orders', 'db/order'))).rejects.toThrow(
       'No user on this server belongs to the AccountSet',
     )

@@ -10,7 +10,8 @@ import { readObjects } from '../../support/pages/page.ts'
 import { succeed } from '../../support/processes/command.ts'
 import { sized } from '../../support/soak.ts'
 import { openAfterReadme, withPlugins } from '../states.ts'
-import { expectConfinedAndWorking } from './chosen-namespaces.ts'
+import { expectConfinedAndWorking, expectSecretsClosed } from './chosen-namespaces.ts'
+import { expectHealthy, expectLeastPrivilege, expectOnlyTls, withEmptyCluster } from './quick-start.ts'
 import { testTeamsPage } from './teams.ts'
 import { followTutorialForPeople, followTutorialRotation } from './tutorial.ts'
 
@@ -31,14 +32,17 @@ const uriOf = (user: string, password: string) => `postgresql://${user}:${passwo
 const sessionsOf = (user: string) =>
   asSuperuser(`select count(*) from pg_stat_activity where usename like '${user}'`)
 
-/** Only the applications' users count: other tests make the server refuse people. */
+/** Only the applications' users count: other tests make the server refuse people, and one connects in plaintext. */
 const refusals = async () =>
-  (await kubectl('-n db logs orders-0')).match(/.*FATAL: .*(user|role) "(web|report).*/g) ?? []
+  (await kubectl('-n db logs orders-0')).match(
+    /.*FATAL: .*(user|role) "(web|report).*(?<!no encryption)$/gm,
+  ) ?? []
 
+/** Without its TLS options, because only the application's pods mount the CA. */
 async function deliveredUri(secret: string): Promise<string> {
   const { data } = await get(`-n shop secret ${secret}`)
   passwords.push(atob(data.password))
-  return atob(data.uri)
+  return atob(data.uri).replace(/\?.*/, '')
 }
 
 async function requestRotation(request: number): Promise<void> {
@@ -48,7 +52,7 @@ const loginIsReady = () => kubectl(`wait --for=condition=Ready --timeout=3m ${LO
 
 beforeAll(async () => {
   withPlugins()
-  await uninstallLogins()
+  await withEmptyCluster()
   page = await openAfterReadme('docs/databases/accountsets.md')
   await page.run('#readme-install')
   await kubectl('wait --for=condition=Available --timeout=3m apiservice/v1alpha1.credentials.cozystack.io')
@@ -68,8 +72,18 @@ test('the example becomes ready when its manifests are applied in reverse order'
   expect(await page.run('#readme-start')).toMatch(/\nweb-a\|app_owner\n$/)
 })
 
-test('the server asks for a password on its loopback address, where a tunnel arrives', async () => {
-  expect(await psql('postgresql://postgres:wrong@127.0.0.1/app')).toContain('password authentication failed')
+describe('the quick start is hardened', () => {
+  test('it passes doctor --production', expectHealthy)
+  test('no component can read Secrets outside its namespaces', expectSecretsClosed)
+  test('the operator is not a superuser', expectLeastPrivilege)
+  test('the operator and the application use TLS, and the server rejects plaintext', expectOnlyTls)
+
+  test('the admin password is not that of the superuser, also on the loopback address, where a tunnel arrives', async () => {
+    const password = atob((await get('-n db secret orders-admin')).data.password)
+    const logIn = (user: string) => psql(`postgresql://${user}:${password}@127.0.0.1/postgres`)
+    expect(await logIn('mintonce')).toBe('mintonce')
+    expect(await logIn('postgres')).toContain('password authentication failed')
+  })
 })
 
 test("the tutorial's steps for people print what it shows", async () => {
@@ -82,7 +96,8 @@ test("the README's command opens psql as the caller's own user", async () => {
 
 test('the quick start survives a typo in host followed by the deletion of its pods', async () => {
   const uri = await deliveredUri('orders')
-  await patch(ACCOUNT_SET, { spec: { server: { host: 'ordres' } } })
+  const annotations = { 'credentials.cozystack.io/confirm': 'typo' }
+  await patch(ACCOUNT_SET, { metadata: { annotations }, spec: { server: { host: 'ordres' } } })
   onTestFinished(async () => {
     await kubectl(`apply -f ${EXAMPLE}`)
     await kubectl(`wait --for=condition=Ready --timeout=3m ${ACCOUNT_SET}`)
@@ -164,7 +179,8 @@ test(`${ROTATIONS} rotations cause no failed connections, and the last waits for
 test('an existing user moves to a Login, and its password works until it is revoked', async () => {
   const old = uriOf('reports', 'by-hand')
   await asSuperuser(`create role reports login password 'by-hand'; grant connect on database app to reports;
-    create table sums (); alter table sums owner to reports`)
+    create table sums (); alter table sums owner to reports;
+    ${codeOf('#login-postgresql-admin').replace('app', 'reports')}`)
   const guide = await openAfterReadme('docs/import/migrating-manually.md')
   onTestFinished(guide.remove)
   await guide.run('#sets-adopt')

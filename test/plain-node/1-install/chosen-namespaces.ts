@@ -7,12 +7,15 @@ import { succeed } from '../../support/processes/command.ts'
 /** For each program's ServiceAccount, a namespace whose Secrets it does not need. */
 const CLOSED = { mintonce: 'shop', 'mintonce-logins': 'db', 'mintonce-operator': 'shop' }
 
-async function expectConfined(): Promise<void> {
+export async function expectSecretsClosed(): Promise<void> {
   for (const [account, namespace] of Object.entries(CLOSED)) {
     const read = `-n ${namespace} get secrets --as=system:serviceaccount:mintonce:${account}`
     await retry(() => expect(kubectl(read)).rejects.toThrow('Forbidden'))
   }
+}
 
+async function expectConfined(): Promise<void> {
+  await expectSecretsClosed()
   const path = '/apis/credentials.cozystack.io/v1alpha1/namespaces/shop/credentials/web/mint'
   const mint = succeed('kubectl', ['create', '--raw', path, '-f', '-'], { stdin: '{}' })
   await expect(mint).rejects.toThrow('mintonce:accounts')
@@ -42,6 +45,9 @@ async function expectRotation(): Promise<void> {
 export async function expectConfinedAndWorking(page: Followed): Promise<void> {
   // Later files keep mintonce itself, and use it in other namespaces.
   onTestFinished(async () => void (await kubectl('apply -k deploy/standalone')))
+  // The steps start from an installation for all namespaces.
+  await kubectl('delete rolebindings -A -l app.kubernetes.io/name=mintonce')
+  await kubectl('apply -k deploy/complete')
   await page.run('#chosen-bindings', '#chosen-overlay', '#chosen-rollout')
   await expectConfined()
   await expectNewTeamLogsIn()

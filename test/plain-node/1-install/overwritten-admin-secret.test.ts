@@ -1,10 +1,11 @@
 /** How docs/operations/backup-and-restore.md recovers an admin password that a Login has overwritten, and detaches that Login. */
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { listDownWorkloads } from '../../../src/k8s/crds/login.ts'
-import { apply, get, kubectl, patch, retry, rolledOut } from '../../support/node/cluster.ts'
+import { apply, get, kubectl, patch, retry } from '../../support/node/cluster.ts'
 import { open } from '../../support/node/install.ts'
 import { codeOf } from '../../support/pages/code.ts'
 import type { Followed } from '../../support/pages/follow.ts'
+import { readObjects } from '../../support/pages/page.ts'
 import { succeed } from '../../support/processes/command.ts'
 import { adminLogin } from '../../support/samples/admin-login.ts'
 import { startDoctor } from '../examine.ts'
@@ -39,15 +40,21 @@ async function overwrite(): Promise<string> {
   return delivered
 }
 
+/** The AccountSet of the quick start, on a server whose admin user is the superuser. */
+async function applyManifests(): Promise<void> {
+  const [set] = await readObjects('examples/getting-started/orders.yaml')
+  Object.assign(set.spec.server, { tls: { mode: 'require' }, clientTLS: { mode: 'require' } })
+  await apply([...(await readObjects('test/plain-node/superuser-server.yaml')), set])
+}
+
 let page: Followed
 beforeAll(async () => {
   page = await open('docs/operations/backup-and-restore.md')
   await withoutOperator()
   await withOperator()
-  await kubectl('apply -f examples/getting-started')
+  await applyManifests()
   await apply(adminLogin())
-  await rolledOut('shop')
-  await kubectl('-n shop wait --for=condition=Ready --timeout=3m login/orders')
+  await kubectl('-n db wait --for=condition=Ready --timeout=5m accountset/orders')
   await loginIsReady()
 })
 afterAll(async () => {
@@ -90,7 +97,7 @@ test("doctor's remedy detaches the Login, and applying it again then changes not
   await apply(adminLogin())
   await retry(async () => expect((await get(LOGIN)).status.conditions[0].reason).toBe('SecretUnusable'))
   await page.run('#detach-admin-login')
-  await kubectl('apply -f examples/getting-started')
+  await applyManifests()
   expect([(await readPassword()) === password, await isAccepted(password)]).toEqual([true, true])
   expect(await readPodUid()).toBe(pod)
   expect(await kubectl('mint -n db orders.analysts -- psql -Atc', 'select user')).toContain('_analysts_')

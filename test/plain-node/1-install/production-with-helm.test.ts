@@ -3,12 +3,13 @@
  * remedies of `doctor --production`. The tests build on each other.
  */
 import { readFile } from 'node:fs/promises'
-import { delimiter, dirname, join } from 'node:path'
+import { delimiter, dirname } from 'node:path'
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest'
 import { parse } from 'yaml'
 import type { ReportedFinding } from '../../../src/cli/doctor/finding.ts'
 import { createAuthority } from '../../support/certificates.ts'
 import { scriptsIn } from '../../support/databases/printed-scripts.ts'
+import { newPassword } from '../../support/databases/server.ts'
 import type { Anything } from '../../support/kube.ts'
 import { apply, get, kubectl, patch, retry, rolledOut } from '../../support/node/cluster.ts'
 import { codeOf } from '../../support/pages/code.ts'
@@ -40,13 +41,14 @@ function asMaster(sql: string, database = 'postgres'): Promise<string> {
 }
 
 async function startServer(): Promise<void> {
-  await page.run('#checklist-namespaces', '#checklist-admin-secret', '#checklist-certificate')
-  await inClone(`
-    kubectl -n db create configmap orders-hba --from-file=examples/production/quick-start/pg_hba.conf
-    kubectl apply -f examples/getting-started/database.yaml
-    kubectl -n db patch statefulset orders --patch-file examples/production/quick-start/database.patch.yaml
-    kubectl -n db rollout status statefulset/orders --timeout=5m`)
-  const createMaster = `CREATE ROLE master LOGIN CREATEROLE CREATEDB PASSWORD 'master';
+  const stringData = { username: 'mintonce', password: newPassword() }
+  const metadata = { name: 'orders-admin', namespace: 'db' }
+  await kubectl('apply -f examples/getting-started/database.yaml')
+  await apply([{ apiVersion: 'v1', kind: 'Secret', metadata, stringData }])
+  await inClone('sh examples/getting-started/create-certificate.sh')
+  await kubectl('-n db rollout status statefulset/orders --timeout=5m')
+  // As on a managed service, a master user creates the admin user.
+  const createMaster = `DROP ROLE mintonce; CREATE ROLE master LOGIN CREATEROLE CREATEDB PASSWORD 'master';
     GRANT pg_signal_backend, pg_monitor TO master WITH ADMIN OPTION`
   await kubectl('-n db exec orders-0 -- psql -U postgres -c', createMaster)
 
@@ -56,8 +58,7 @@ async function startServer(): Promise<void> {
     RESET ROLE; REVOKE legacy FROM master;`,
     'app',
   )
-  const password = atob((await get('-n db secret orders-db-admin')).data.password)
-  await asMaster(codeOf('#login-postgresql').replace('CHANGE-ME', password))
+  await asMaster(codeOf('#login-postgresql').replace('CHANGE-ME', stringData.password))
 }
 
 async function deployApplication(namespace: string): Promise<void> {
@@ -65,6 +66,11 @@ async function deployApplication(namespace: string): Promise<void> {
   created.metadata.name = namespace
   login.spec.credentials.names = [`orders.${namespace}-a`, `orders.${namespace}-b`]
   deployment.spec.replicas = 1
+  // The application has no CA yet.
+  const pod = deployment.spec.template.spec
+  delete login.spec.secret
+  delete pod.volumes
+  delete pod.containers[0].volumeMounts
   for (const { metadata } of [login, deployment]) metadata.namespace = namespace
   await apply([created, login, deployment])
   await rolledOut(namespace)
@@ -126,7 +132,7 @@ beforeAll(async () => {
   process.env.PATH = [process.env.PATH, dirname(await program('helm'))].join(delimiter)
   await withoutOperator()
   await withoutMintonce()
-  page = await openWithBuild('examples/production/README.md')
+  page = await openWithBuild('docs/installation/production-checklist.md')
   const values = `image=${process.env.TEST_IMAGE},logins.enabled=true,operator.enabled=true,rbac.allNamespaces=true`
   await Promise.all([inClone(`${UPGRADE} --create-namespace --wait --set ${values}`), startServer()])
 })
@@ -141,7 +147,7 @@ afterAll(async () => {
 
 test('the existing database takes one round of SQL', async () => {
   const [set] = await readObjects('examples/getting-started/orders.yaml')
-  Object.assign(set.spec.server, { adminSecret: 'orders-db-admin', createDatabase: false })
+  Object.assign(set.spec.server, { createDatabase: false, tls: { mode: 'require' }, clientTLS: undefined })
   set.spec.accounts = Object.entries(APPLICATIONS).map(([name, access]) => ({
     name,
     access,
@@ -192,17 +198,17 @@ test('no component can read a Secret in kube-system', async () => {
 test('the applications reject a server with another CA', async () => {
   const other = await createAuthority(page.folder, 'other')
   const { certFile, keyFile } = await other.serverFor(['orders.db.svc'])
-  async function serve(crt: string, key: string): Promise<void> {
-    const data = { 'tls.crt': await readFile(crt, 'base64'), 'tls.key': await readFile(key, 'base64') }
+  const original = await get('-n db secret orders-tls')
+  async function serve(data: object): Promise<void> {
     await patch('-n db secret orders-tls', { data })
     await kubectl('-n db delete pod orders-0')
     await kubectl('-n db rollout status statefulset/orders --timeout=5m')
   }
 
-  await serve(certFile, keyFile)
+  await serve({ 'tls.crt': await readFile(certFile, 'base64'), 'tls.key': await readFile(keyFile, 'base64') })
   for (const namespace of NAMESPACES)
     await retry(() => expect(queryFrom(namespace, 'SELECT')).rejects.toThrow('certificate verify failed'))
-  await serve(join(page.folder, 'tls/tls.crt'), join(page.folder, 'tls/tls.key'))
+  await serve(original.data)
   await retry(() => queryFrom('shop', 'SELECT'))
 })
 

@@ -6,8 +6,27 @@ import type { Anything } from '../../support/kube.ts'
 import { get, kubectl, retry } from '../../support/node/cluster.ts'
 import { open } from '../../support/node/install.ts'
 import type { Followed } from '../../support/pages/follow.ts'
+import { command } from '../../support/processes/command.ts'
 import { ownBuild } from '../../support/tools/own-build.ts'
 import { hostOf, query, uriOf } from '../session.ts'
+import { withoutMintonce, withoutOperator } from '../states.ts'
+
+export async function withEmptyCluster(): Promise<void> {
+  await withoutOperator()
+  await withoutMintonce()
+  await bindRolesForOtherAccounts()
+}
+
+/** Earlier files leave accounts in other namespaces, for which doctor requires these bindings. A new node has none. */
+async function bindRolesForOtherAccounts(): Promise<void> {
+  const { items } = await get('secrets -A -l credentials.cozystack.io/account=true')
+  for (const namespace of new Set(items.map(({ metadata }: Anything) => metadata.namespace)))
+    for (const role of ['mintonce:accounts', 'mintonce:engines']) {
+      const binding = `rolebinding ${role} -n ${namespace}`
+      await kubectl(`create ${binding} --clusterrole=${role} --serviceaccount=mintonce:mintonce`)
+      await kubectl(`label ${binding} app.kubernetes.io/name=mintonce`)
+    }
+}
 
 /** A page, in a clone that has what `npm ci` builds. */
 export async function openWithBuild(...args: Parameters<typeof open>): Promise<Followed> {
@@ -54,4 +73,14 @@ export async function expectOnlyTls(): Promise<void> {
   expect(await asSuperuser(operator)).toBe('t')
   const uri = uriOf(await hostOf('-n db pods -l app=orders'), await readDelivered())
   expect(await query(`${uri}?sslmode=disable`)).toMatch(/pg_hba\.conf .* no encryption/)
+}
+
+/** `doctor --production` finds no error, and has no warning. */
+export async function expectHealthy(): Promise<void> {
+  const { code, stdout } = await command('mintonce', ['doctor', '--production'])
+  expect(code, stdout).toBe(0)
+  expect(stdout.match(/^(ok|skipped)(?= +production )/gm)).toEqual(['skipped', 'ok', 'ok'])
+  expect(stdout).toMatch(/^ok +logins /m)
+  // The test node's API server has an unusual port, which the NetworkPolicy does not list.
+  expect(stdout).not.toMatch(/^warning +(?! |network )/m)
 }

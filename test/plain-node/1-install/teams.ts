@@ -63,7 +63,6 @@ export function testTeamsPage(asSuperuser: (sql: string) => Promise<string>): vo
     kubeconfigs = Object.fromEntries(await Promise.all(signedIn))
   })
   afterAll(async () => {
-    await kubectl('apply -f deploy/operator/people.yaml')
     await page?.remove()
     await offboarding?.remove()
   })

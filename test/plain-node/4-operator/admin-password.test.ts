@@ -1,4 +1,4 @@
-/** docs/databases/rotating-the-admin-password.md on the server of examples/getting-started: a person through a tunnel, and the CronJob with its shipped permissions. */
+/** docs/databases/rotating-the-admin-password.md after a switch from the superuser: a person through a tunnel, and the CronJob with its shipped permissions. */
 import { readFile } from 'node:fs/promises'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { apply, get, kubectl, retry } from '../../support/node/cluster.ts'
@@ -55,7 +55,7 @@ async function expectRotation(rotate: () => Promise<string>): Promise<void> {
 beforeAll(async () => {
   await withOperator()
   await kubectl('delete --ignore-not-found namespace db')
-  await apply(await readFile('examples/getting-started/database.yaml', 'utf8'))
+  await apply(await readFile('test/plain-node/superuser-server.yaml', 'utf8'))
   await apply(adminLogin())
   await kubectl('-n db rollout status --timeout=5m statefulset/orders')
   host = await hostOf('-n db pods -l app=orders')

@@ -70,7 +70,11 @@ export async function deploy(namespace: string, workload: object, { users = 2, .
       apiVersion: API_VERSION,
       kind: 'AccountSet',
       metadata: { namespace: 'db', name: namespace },
-      spec: { server: { ...server, database: namespace }, accounts: [account] },
+      // These pods mount no CA.
+      spec: {
+        server: { ...server, database: namespace, clientTLS: { mode: 'require' } },
+        accounts: [account],
+      },
     },
     {
       apiVersion: API_VERSION,

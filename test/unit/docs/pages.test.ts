@@ -55,11 +55,11 @@ test('the required steps of the production checklist link to at most five other 
   expect(pages.size, [...pages].join()).toBeLessThanOrEqual(5)
 })
 
-test('the production example transfers the users with the script of docs/reference/the-operator-and-the-server.md', async () => {
+test('admin-user.sql transfers the users with the script of docs/reference/the-operator-and-the-server.md', async () => {
   const script = codeOf('#login-postgresql-upgrade')
   const transfer = script.slice(script.indexOf('DO $$'))
   expect(transfer).toContain('GRANTED BY')
-  expect(await readText('examples/production/quick-start/admin-user.sql')).toContain(transfer)
+  expect(await readText('examples/account-sets/admin-user.sql')).toContain(transfer)
 })
 
 test('the npm scripts that pages name exist', async () => {

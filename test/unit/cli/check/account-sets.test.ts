@@ -168,7 +168,10 @@ describe('check', () => {
       ({ credentials }) => set(credentials, { names: ['orders.web'] }),
     ],
     ['reads the key "url", which this Login does not write', ({ key }) => set(key, { key: 'url' })],
-    ['reads the key "ca.crt", which this Login does not write', ({ key }) => set(key, { key: 'ca.crt' })],
+    [
+      'reads the key "ca.crt", which this Login does not write',
+      ({ server }) => set(server, { tls: { mode: 'require' }, clientTLS: undefined }),
+    ],
   ])('rejects: %s', async (text, change) => {
     expect(await checkChanged(change)).toMatchObject({ code: 1, stderr: expect.stringContaining(text) })
   })

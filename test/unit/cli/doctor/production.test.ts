@@ -9,7 +9,7 @@ import { account, answerTo, type Case, set } from './cases.ts'
 import { type Cluster, createCluster, OPERATOR, object } from './cluster.ts'
 
 const RBAC = 'rbac.authorization.k8s.io/v1'
-const ROLE_BINDINGS = await readObjects('examples/production/installation/role-bindings.yaml')
+const ROLE_BINDINGS = await readObjects('examples/getting-started/installation/role-bindings.yaml')
 const ROLES: readonly string[] = ROLE_BINDINGS.map(({ metadata }: Anything) => metadata.name)
 const HOLDERS = {
   mintonce: 'mintonce:accounts',
@@ -29,7 +29,7 @@ const OF_RELEASE = { annotations: { 'meta.helm.sh/release-name': 'mint' } }
 const useHelm = (cluster: Cluster) =>
   set(cluster.find('Deployment', 'mintonce-apiserver').metadata, OF_RELEASE)
 
-/** Like `examples/production`. Only a ClusterRoleBinding allows access to the Secrets of all namespaces. */
+/** Like the quick start. Only a ClusterRoleBinding allows access to the Secrets of all namespaces. */
 function createHardened(): Cluster {
   const cluster = createCluster('apiserver')
   cluster.add(...OPERATOR, ...ROLE_BINDINGS, object(RBAC, 'ClusterRole', 'mintonce:accounts'), {
