@@ -43,6 +43,13 @@ async function createSet(kit: Kit, server: object, accounts: readonly AccountSpe
   return { ...world, name, userOf, edit, mint, modeOf, repairs }
 }
 
+/** Returns the name of another AccountSet's user, which has a password without TLS. */
+async function createPlaintextUser(kit: Kit): Promise<string> {
+  const former = await createSet(kit, UNSPECIFIED, [{ name: 'app' }])
+  await former.mint('app')
+  return former.userOf('app')
+}
+
 export function testInheritedTls(kit: Kit): void {
   describe('without any Secret or status, the ownership markers decide', () => {
     const accounts = [{ name: 'app' }]
@@ -71,6 +78,22 @@ export function testInheritedTls(kit: Kit): void {
     await kit.asAdmin(kit.createUser('tls_adopted', newPassword()))
     const set = await createSet(kit, INHERIT, [{ name: 'app', username: 'tls_adopted', adopt: true }])
     expect([set.modeOf('app'), set.set().status?.needsClientTLS]).toEqual([undefined, true])
+  })
+
+  test('it inherits none either if `adopt` is added after the user was rejected', async () => {
+    const entry = { name: 'app', username: await createPlaintextUser(kit) }
+    const set = await createSet(kit, INHERIT, [entry])
+    expect(set.user('app').state).toBe('Failed')
+    await set.edit({}, [{ ...entry, adopt: true }])
+    expect([set.user('app').state, set.modeOf('app')]).toEqual(['Applied', undefined])
+  })
+
+  test('clients that use inherited TLS keep it when another user is adopted', async () => {
+    const username = await createPlaintextUser(kit)
+    const set = await createSet(kit, INHERIT, [{ name: 'app' }])
+    await set.mint('app')
+    await set.edit({}, [{ name: 'app' }, { name: 'old', username, adopt: true }])
+    expect([set.user('old').state, set.modeOf('app')]).toEqual(['Applied', 'verify-full'])
   })
 
   test.each([

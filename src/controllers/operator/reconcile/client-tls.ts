@@ -34,15 +34,17 @@ export async function decideClientTls(
     tlsStatus: inherits ? { inheritedClientTLS: mode } : { needsClientTLS: true },
   })
   const inSecrets = readSecrets(set, secrets)
-  const known = decideWithoutServer(set.status, inSecrets)
+  const known = decideWithoutServer(set, inSecrets)
   if (known !== undefined) return decide(known)
 
   const inMarkers =
     'problem' in server ? server : await server.database.findInheritedTls(ownerOf(set), listAdopted(set))
   if (!('problem' in inMarkers)) return decide(inMarkers.inheritsTls ?? inSecrets ?? true)
 
-  // No password is applied until the server has answered. One that is minted meanwhile comes with the likely mode.
-  const { address, clientMode, clientCa, sharesCa, tunnelEnd } = decide(inSecrets ?? true).server
+  // No password is applied until the server has answered. One that is minted meanwhile comes with the likely mode. Beside
+  // an applied row, that mode would later pass for proof, so an AccountSet that has served without inheriting gets none.
+  const isLikely = inSecrets ?? (set.status?.inheritedClientTLS !== undefined || !hasAppliedRow(set.status))
+  const { address, clientMode, clientCa, sharesCa, tunnelEnd } = decide(isLikely).server
   return {
     server: { problem: inMarkers.problem, address, clientMode, clientCa, sharesCa, tunnelEnd },
     tlsStatus: pickTlsStatus(set.status),
@@ -53,15 +55,22 @@ const withClientMode = (server: DatabaseOrProblem, clientMode: TlsMode | undefin
   clientMode ? { ...server, clientMode } : { ...server, clientCa: {}, sharesCa: false }
 
 /** Whether clients inherit TLS, or undefined if only the ownership markers can tell. */
-function decideWithoutServer(status: AccountSetStatus | undefined, inSecrets: boolean | undefined) {
+function decideWithoutServer(set: AccountSet, inSecrets: boolean | undefined): boolean | undefined {
+  const { status } = set
   if (status?.needsClientTLS) return false
   // The Secrets disagree if they have been restored from a cluster whose clients had no TLS, or have been edited.
-  if (status?.inheritedClientTLS) return inSecrets === false ? undefined : true
+  if (status?.inheritedClientTLS) return inSecrets === false || isAdopting(set) ? undefined : true
   // A mode in the Secrets proves nothing before a password has been applied: see the end of `decideClientTls`.
-  const hasApplied = [...(status?.users ?? []), ...(status?.teams ?? [])].some(
-    ({ state }) => state === 'Applied',
-  )
-  return inSecrets === false || hasApplied ? inSecrets : undefined
+  return inSecrets === false || hasAppliedRow(status) ? inSecrets : undefined
+}
+
+const hasAppliedRow = (status: AccountSetStatus | undefined): boolean =>
+  [...(status?.users ?? []), ...(status?.teams ?? [])].some(({ state }) => state === 'Applied')
+
+/** Whether an entry is about to take over a user, whose password may be the AccountSet's first. */
+function isAdopting(set: AccountSet): boolean {
+  const applied = (set.status?.users ?? []).filter(({ state }) => state === 'Applied')
+  return listAdopted(set).some((name) => !applied.some(({ username }) => username === name))
 }
 
 /** Whether the listed accounts and teams that have had a password tell clients to use TLS. Undefined if there are none. */

@@ -96,6 +96,18 @@ test('a password that is minted before the server first answers comes with TLS, 
   expect([world.ready().reason, tlsOf(world)]).toEqual(['Applied', VERIFIED])
 })
 
+test('Secrets that are lost while the server is down return with the inherited mode', async () => {
+  const world = await serving()
+  world.edit({ accounts: [{ ...JANE, adopt: true }, { name: 'mia' }] })
+  await world.reconcile()
+  Object.assign(world.server, { inheritsTls: true, problem: DOWN })
+  world.remove(world.secret('jane'))
+  for (const _ of ['recreates the Secret', 'finds its row pending']) {
+    await world.reconcile()
+    expect(tlsOf(world)).toEqual(VERIFIED)
+  }
+})
+
 test('the markers restore a mode that was removed from the Secret', async () => {
   const world = await serving()
   world.server.inheritsTls = true
@@ -158,6 +170,23 @@ describe('an AccountSet whose users have passwords without TLS', () => {
     world.server.beforeConverge = async () => Object.assign(world.server, { problem: undefined })
     await world.reconcile()
     expect(world.server.passwords.get('jane')).not.toMatchObject({ verifier })
+
+    world.server.problem = undefined
+    await world.reconcile()
+    expect([world.user('jane').state, tlsOf(world)]).toEqual(['Applied', undefined])
+  })
+
+  test('gets no mode if it loses the Secrets with a password while the server is down', async () => {
+    const world = await serving(UNSPECIFIED)
+    world.edit({ accounts: [JANE, { name: 'mia' }] })
+    await world.reconcile()
+    editServer(world, { clientTLS: undefined })
+    Object.assign(world.server, { inheritsTls: false, problem: DOWN })
+    world.remove(world.secret('jane'))
+    await world.reconcile()
+    world.mint('jane')
+    await world.reconcile()
+    expect([world.user('mia').state, tlsOf(world)]).toEqual(['Applied', undefined])
 
     world.server.problem = undefined
     await world.reconcile()
