@@ -200,7 +200,7 @@ choose_tls() {
   fi
   tls_mode=${tls_mode:-$(server_field tls.mode)}
   [ -n "$tls_mode$tls_ca" ] ||
-    misuse "the AccountSet of $name has no clientTLS: add --tls-ca FILE with the CA of the server, or choose a --tls-mode"
+    misuse "the account $name has no TLS mode: add --tls-ca FILE with the CA of the server, or choose a --tls-mode"
   case $tls_mode in
     verify-ca) ;;
     require | disable) return ;;

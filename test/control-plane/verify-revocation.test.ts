@@ -109,7 +109,7 @@ async function startSite(namespace: string, server: DatabaseServer) {
   const listed = stopping(await server.startReplica())
   const unlisted = stopping(await server.startReplica())
   const operatorToListed = stopping(await openPartition(listed.port))
-  await manage(namespace, server, { replicas: [at(operatorToListed)], clientTLS: { mode: 'verify-full' } })
+  await manage(namespace, server, { replicas: [at(operatorToListed)] })
   return { namespace, server, primary: server.endpoint, listed, unlisted, operatorToListed }
 }
 
@@ -308,7 +308,7 @@ describe.each([
     // MySQL and MariaDB apply global privileges only to new connections.
     const other = stopping(await start())
     await other.asAdmin(`REVOKE ${privilege} FROM mintonce`)
-    await manage(`${namespace}-weak`, other, { allowOpenSessions: true })
+    await manage(`${namespace}-weak`, other, { allowOpenSessions: true, clientTLS: { mode: 'unspecified' } })
     const ran = await verify({ namespace: `${namespace}-weak` }, [
       TEAM,
       at(other.endpoint),
@@ -357,7 +357,7 @@ test('mysql skips the hostname in a tunnel only on request', async () => {
   expect(ran.code, ran.output).toBe(0)
 })
 
-test('asks for a CA or a mode if the AccountSet has no clientTLS', async () => {
+test('asks for a CA or a mode if the account has no TLS mode', async () => {
   expect(await verify({ namespace: 'db-weak' }, [TEAM, `${HOST}:1`])).toMatchObject({
     code: 2,
     output: expect.stringContaining('add --tls-ca FILE'),

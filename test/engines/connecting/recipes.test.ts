@@ -130,7 +130,7 @@ describe.each([
     })
   })
 
-  /** Connects with the default key `uri`, as the README's AccountSet delivers it. */
+  /** Connects with the default key `uri`, as an AccountSet with the mode `unspecified` delivers it. */
   async function connectWithDefaultKey(): Promise<string> {
     const recipe = recipes.find(({ library }) => library === 'TypeORM') as Recipe
     const request = await deploy(recipe, 'require', server.endpoint, web, scratch.path)
@@ -139,7 +139,7 @@ describe.each([
     return runtimes.run('node', { ...request, code, env })
   }
 
-  test('without a recipe, a Node.js library connects in plaintext until the server rejects that', async () => {
+  test('without a TLS mode, a Node.js library connects in plaintext until the server rejects that', async () => {
     // MySQL then has the password in its cache.
     await runOnce(await server.connect(web.username, web.password))
     expect(await connectWithDefaultKey()).toBe('web plaintext')
@@ -176,7 +176,7 @@ describe.each([
   beforeAll(async () => {
     server = await start()
     web = await createUser()
-    await runOnce(await server.connect(web.username, web.password))
+    await runOnce(await server.connect(web.username, web.password, { usesTls: false }))
     return server.stop
   })
 

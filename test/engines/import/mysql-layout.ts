@@ -52,7 +52,7 @@ async function createLayout(kit: Kit, id: string) {
 
   /** Returns once the server has closed the session, which `finish` would otherwise report. */
   async function runAs(login: Login, text: string, usesTls = false) {
-    const options = { database, ...(usesTls && { ssl: { ca: endpoint.tls.ca } }) }
+    const options = { database, usesTls }
     const client = await kit.server().connect(login.username, login.password, options)
     try {
       return await client.query(fill(text))

@@ -74,14 +74,17 @@ const onEngine =
   (engine: string): Change =>
   ({ server }) =>
     set(server, { engine })
+const withServer =
+  (fields: object): Change =>
+  ({ server }) =>
+    set(server, fields)
 /** Without verification, the Secret has no CA to mount. */
+const withoutCa: Change = ({ pod, unmount }) => [unmount(), set(pod, { volumes: [] })]
 const inMode =
   (mode: string): Change =>
-  ({ server, pod, unmount }) => {
-    set(server, { clientTLS: { mode } })
-    if (mode !== 'require' && mode !== 'disable') return
-    unmount()
-    pod.volumes = []
+  (setup) => {
+    set(setup.server, { clientTLS: { mode } })
+    if (['require', 'disable', 'unspecified'].includes(mode)) withoutCa(setup)
   }
 const withVariable =
   (name: string, value = 'x'): Change =>
@@ -356,16 +359,31 @@ test.each<[string, RegExp, ...Change[]]>([
   expect(await warningsAfter(...changes, ...variables)).toEqual([expect.stringMatching(warning)])
 })
 
+test.each([
+  [{}, 'verify-full'],
+  [{ clientHost: 'pooler' }, 'verify-full'],
+  [{ tls: { mode: 'require' } }, 'require'],
+])('without clientTLS, the warning for %j names the inherited mode %s', async (fields, mode) => {
+  expect(await warningsAfter(ownKey(), withoutCa, withServer({ clientTLS: undefined, ...fields }))).toEqual([
+    expect.stringContaining(`the TLS mode ${mode} has no effect`),
+  ])
+})
+
 describe('does not warn about', () => {
   const CA_ITEM = { key: 'ca.crt', path: 'tls/root.crt' }
   const SHARED = { name: 'config', mountPath: '/config' }
 
   test.each<[string, ...Change[]]>([
+    ['the mode unspecified', ownKey(), inMode('unspecified')],
+    ['clients of an operator without TLS', ownKey(), withoutCa, withServer({ tls: { mode: 'disable' } })],
+    ['clients of a proxy on loopback', ownKey(), withoutCa, withServer({ clientHost: '127.0.0.1' })],
+    ['an inherited mode with a placeholder', ownKey(), withServer({ tls: { mode: '$MODE' } })],
+    ['a clientHost with a placeholder', ownKey(), withServer({ clientHost: '$HOST' })],
     [
-      'an account without clientTLS',
+      'an AccountSet whose status shows that nothing is inherited',
       ownKey(),
-      inMode('disable'),
-      ({ server }) => set(server, { clientTLS: undefined }),
+      withoutCa,
+      ({ objects: [accountSet] }) => set(accountSet, { status: { needsClientTLS: true } }),
     ],
     ['the mode disable', ownKey(), inMode('disable')],
     ['a mode with a placeholder', ownKey(), inMode('$MODE')],

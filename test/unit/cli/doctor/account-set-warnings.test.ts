@@ -23,6 +23,17 @@ test('reports a warning once, with the users and teams that share it', async () 
   ])
 })
 
+test.each([
+  [{ needsClientTLS: true }, ['warning']],
+  [{ inheritedClientTLS: 'verify-full' }, []],
+])('asks for clientTLS only if the clients could not inherit TLS: %j', async (status, levels) => {
+  const cluster = createCluster('apiserver')
+  addAccountSet(cluster, 'db', status)
+  const findings = (await cluster.examine()).filter(({ reason }) => reason === 'NeedsClientTls')
+  const remedy = expect.stringMatching(/caFile.*verify-full.*unspecified/)
+  expect(findings).toMatchObject(levels.map((level) => ({ level, remedy })))
+})
+
 const LONG = `The table a is hidden. Run: ${'GRANT x; '.repeat(300)}`
 
 test.each([
