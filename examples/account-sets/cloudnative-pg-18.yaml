@@ -44,9 +44,7 @@ spec:
     database: app
     createDatabase: true
     tls:
-      caSecret: billing-ca # created by CloudNativePG
-    clientTLS:
-      mode: verify-full # applications and people get that CA too
+      caSecret: billing-ca # created by CloudNativePG. Applications and people get this CA too
   accounts:
     - name: web
       access: owner

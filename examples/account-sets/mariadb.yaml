@@ -12,9 +12,7 @@ spec:
     host: cart.db.svc
     database: my_app
     tls:
-      caSecret: cart-ca
-    clientTLS:
-      mode: require # asks clients to use TLS. Some libraries ignore this: see docs/applications/connecting-your-application.md
+      caSecret: cart-ca # clients get this CA too: see docs/applications/connecting-your-application.md
   accounts:
     - name: web
       privileges: [ALL]

@@ -12,9 +12,7 @@ spec:
     host: catalog.db.svc
     database: my_app
     tls:
-      caSecret: catalog-ca
-    clientTLS:
-      mode: require # asks clients to use TLS. Some libraries ignore this: see docs/applications/connecting-your-application.md
+      caSecret: catalog-ca # clients get this CA too: see docs/applications/connecting-your-application.md
   accounts:
     - name: web
       privileges: [ALL]

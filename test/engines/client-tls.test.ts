@@ -3,9 +3,10 @@ import { spawn } from 'node:child_process'
 import { readFile, symlink, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { expect, onTestFinished, test } from 'vitest'
-import type { ClientTls } from '../../src/core/client-tls.ts'
+import { type ClientTls, checksCertificate, type TlsMode } from '../../src/core/client-tls.ts'
 import { addressTemplates, parseServerAddress } from '../../src/core/server-address.ts'
 import { fillTemplate } from '../../src/core/template.ts'
+import { clientTlsMode } from '../../src/k8s/crds/client-tls.ts'
 import { withAddressOptions } from '../../src/kubectl/address-options.ts'
 import { prepareProgram } from '../../src/kubectl/programs.ts'
 import { withCaFile } from '../../src/kubectl/tls.ts'
@@ -151,6 +152,8 @@ test('PostgreSQL clients apply the delivered TLS settings', async () => {
   expect(await nodePostgres(likeLibpq, { mode: 'verify-ca', ca: tls.ca ?? '' })).toMatch(ANSWER)
 })
 
+const CERTIFICATE_FILES = 'SELECT @@ssl_cert AS cert, @@ssl_key AS `key`'
+
 /** Debian has MariaDB's client under this name too, so the plug-in must ask which one it is. */
 async function mariadbAsMysql(): Promise<string> {
   const link = join(await temporaryFolder(), 'mysql')
@@ -168,7 +171,7 @@ test.each([
   await server.asAdmin(
     `CREATE USER web IDENTIFIED BY '${LOGIN.password}' REQUIRE SSL; GRANT SELECT ON my_app.* TO web`,
   )
-  await nameLocalhost(server, 'SELECT @@ssl_cert AS cert, @@ssl_key AS `key`')
+  await nameLocalhost(server, CERTIFICATE_FILES)
   await server.asAdmin(reload)
 
   const clients = {
@@ -180,23 +183,28 @@ test.each([
   await expectWeakerModes(server, clients)
 })
 
-const clientTlsOf = async (example: string): Promise<ClientTls> =>
-  (await readObjects(`examples/${example}.yaml`))[0].spec.server.clientTLS
+async function clientTlsOf(example: string, { endpoint }: DatabaseServer): Promise<ClientTls> {
+  const [{ spec }] = await readObjects(`examples/${example}.yaml`)
+  const mode = clientTlsMode(spec.server, undefined) as TlsMode
+  return checksCertificate(mode) ? { mode, ca: endpoint.tls.ca ?? '' } : { mode }
+}
 
 test('on MySQL, the first login after minting works with the example, and without TLS', async () => {
   const server = await startMysql()
   onTestFinished(server.stop)
-  const address = `mysql://127.1:${server.endpoint.port}`
+  await nameLocalhost(server, CERTIFICATE_FILES)
+  await server.asAdmin('ALTER INSTANCE RELOAD TLS')
+  const address = `mysql://localhost:${server.endpoint.port}`
   /** MySQL asks for TLS or for its key only until it has cached the password. */
   const first = async (run: Client, tls: ClientTls, options = '') => {
     await server.asAdmin(`DROP USER IF EXISTS web; CREATE USER web IDENTIFIED BY '${LOGIN.password}'`)
     return run(`${address}${options}`, tls)
   }
   const tool = join(await installMysql(), 'mysql')
-  const mysql2 = application(process.execPath, script(MYSQL2))
+  const mysql2 = application(process.execPath, script(MYSQL2), 'NODE_EXTRA_CA_CERTS')
   const inShell = page(tool, `--protocol=TCP --password=${LOGIN.password} -Nse '${QUERY}'`)
   for (const run of [plugin(tool, '-Nse', QUERY), inShell, mysql2])
-    expect.soft(await first(run, await clientTlsOf('account-sets/mysql'))).toMatch(ANSWER)
+    expect.soft(await first(run, await clientTlsOf('account-sets/mysql', server))).toMatch(ANSWER)
 
   const plain = { mode: 'disable' } as const
   for (const run of [plugin(tool, '-Nse', QUERY), inShell])
@@ -213,5 +221,7 @@ test.each([
   onTestFinished(server.stop)
   await server.asAdmin(`CREATE USER web IDENTIFIED BY '${LOGIN.password}'`)
   const run = plugin((await installMariadb('11.8')).programs.mariadb, '-Nse', QUERY)
-  expect(await run(`mariadb://127.1:${server.endpoint.port}`, await clientTlsOf(example))).toMatch(ANSWER)
+  expect(
+    await run(`mariadb://127.0.0.1:${server.endpoint.port}`, await clientTlsOf(example, server)),
+  ).toMatch(ANSWER)
 })
