@@ -36,7 +36,7 @@ async function startParts(manifest: object) {
   await admin.create('/api/v1/namespaces', { metadata: { name: 'shop' } })
   // A URI must encode this username.
   const web = { name: 'web', username: 'web@shop', role: 'app', deliverTo: 'shop/billing' }
-  await place.createSet('db', 'billing', [web], { clientTLS: { mode: 'verify-full' } })
+  await place.createSet('db', 'billing', [web])
   await admin.create(LOGINS, manifest)
   const controllers = await Promise.all([
     startController('operator', place.kubeconfig),
@@ -71,6 +71,7 @@ export async function startRotatingLogin(manifest: Anything) {
   await reaches('Delivered')
   return {
     place,
+    server: postgres,
     endpoint: postgres.endpoint,
     edit,
     ready,
