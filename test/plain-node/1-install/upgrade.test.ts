@@ -3,26 +3,22 @@
  * accounts get one password after another, a team member logs in with each of theirs, and the application keeps connecting.
  */
 import { spawn } from 'node:child_process'
-import { cp, readFile, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { createInterface } from 'node:readline'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest'
-import { parse, stringify } from 'yaml'
 import { openCluster } from '../../../src/cli/shared/cluster/connect.ts'
 import { KUBE_ORIGIN } from '../../../src/k8s/send.ts'
-import { PATIENT } from '../../support/backends/settings.ts'
 import { newPassword } from '../../support/databases/server.ts'
 import type { Anything } from '../../support/kube.ts'
 import { apply, get, kubectl, patch, retry, rolledOut } from '../../support/node/cluster.ts'
 import { IMAGES } from '../../support/node/images.ts'
-import { open } from '../../support/node/install.ts'
-import type { Followed } from '../../support/pages/follow.ts'
 import { accepts } from '../../support/passwords/verify.ts'
 import { sized, timeFor } from '../../support/soak.ts'
 import { buildRelease, LAST_RELEASE } from '../../support/tools/releases.ts'
 import { hostOf, query, uriOf } from '../session.ts'
 import { withoutMintonce, withoutOperator } from '../states.ts'
+import { type Clones, installLastRelease, untilRunning } from './last-release.ts'
 import { expectApplicationAs, listApplicationPods, readDelivered } from './quick-start.ts'
 
 const CREDENTIALS = `${KUBE_ORIGIN}/apis/credentials.cozystack.io/v1alpha1/namespaces/db/credentials`
@@ -32,10 +28,8 @@ const BUSY = ['one', 'two', 'three']
 const IDLE = 'idle'
 /** Between two mints for one account. */
 const PAUSE_MS = sized({ usual: 400, soak: 100 })
-/** Two replicas of the mint service, the Login controller and the operator. */
-const POD_COUNT = 4
 
-let page: Followed
+let clones: Clones
 let cluster: Awaited<ReturnType<typeof openCluster>>
 
 const accountSecret = (name: string) => ({
@@ -59,36 +53,6 @@ async function call(path: string, init: RequestInit = {}): Promise<Anything> {
 
 const post = (path: string) =>
   call(path, { method: 'POST', headers: { 'Content-Type': 'application/json' }, body: '{}' })
-
-/** Sets the image, and gives the mint service time for an API server that a busy machine has stalled. */
-async function customize(deploy: string, image: string): Promise<void> {
-  const [newName, newTag] = image.split(':')
-  const env = Object.entries(PATIENT).map(([name, value]) => ({ name, value }))
-  const target = { kind: 'Deployment', name: 'mintonce-apiserver' }
-  const spec = { template: { spec: { containers: [{ name: 'mintonce', env }] } } }
-  const patch = JSON.stringify({
-    apiVersion: 'apps/v1',
-    kind: target.kind,
-    metadata: { name: target.name },
-    spec,
-  })
-  const file = join(deploy, 'image/kustomization.yaml')
-  const component = parse(await readFile(file, 'utf8'))
-  const images = [{ ...component.images[0], newName, newTag }]
-  await writeFile(file, stringify({ ...component, images, patches: [{ target, patch }] }))
-}
-
-/** Waits until all pods of mintonce name this image. Returns the digest of what the kubelet has started in them. */
-function untilRunning(image: string): Promise<string> {
-  return retry(async () => {
-    const pods: Anything[] = (await get('-n mintonce pods -l app.kubernetes.io/name=mintonce')).items
-    expect(pods.map(({ spec }) => spec.containers[0].image)).toEqual(Array(POD_COUNT).fill(image))
-    const containers = pods.map(({ status }) => status.containerStatuses[0])
-    const { imageID } = containers[0]
-    expect(containers).toMatchObject(Array(POD_COUNT).fill({ ready: true, imageID }))
-    return imageID.replace(/.*@/, '')
-  })
-}
 
 /** Collects the verifier of every version of the account's Secret. The first version has none. */
 async function watchVerifiers(name: string): Promise<readonly string[]> {
@@ -151,19 +115,8 @@ const listRejectedLogins = async () => (await kubectl('-n db logs orders-0')).ma
 // Only the test node has the release's image.
 describe.runIf(process.env.TEST_IMAGE === IMAGES.mintonce)('an upgrade from the last release', () => {
   beforeAll(async () => {
-    await withoutOperator()
-    await withoutMintonce()
-    page = await open('docs/installation/upgrading.md')
-    await customize(join(page.folder, 'deploy'), IMAGES.mintonce)
-
-    const release = await buildRelease(LAST_RELEASE)
-    const deploy = join(page.folder, 'released')
-    await cp(join(release, 'deploy'), deploy, { recursive: true })
-    await customize(deploy, IMAGES.released)
-    await kubectl('apply -k', join(deploy, 'complete'))
-    await rolledOut('mintonce')
-
-    await kubectl('apply -f', join(release, 'examples/getting-started'))
+    clones = await installLastRelease()
+    await kubectl('apply -f', join(await buildRelease(LAST_RELEASE), 'examples/getting-started'))
     const stringData = { username: 'postgres', password: newPassword() }
     const metadata = { name: 'orders-admin', namespace: 'db' }
     await apply([{ apiVersion: 'v1', kind: 'Secret', metadata, stringData }])
@@ -176,7 +129,7 @@ describe.runIf(process.env.TEST_IMAGE === IMAGES.mintonce)('an upgrade from the 
   afterAll(async () => {
     await withoutOperator()
     await withoutMintonce()
-    await page?.remove()
+    await clones?.remove()
   })
 
   test('replaces every pod under a stream of mints, without a failed request or login', {
@@ -199,7 +152,7 @@ describe.runIf(process.env.TEST_IMAGE === IMAGES.mintonce)('an upgrade from the 
     })
 
     const failures = await listFailuresDuring([...mints, () => mintAndLogIn(host)], async () => {
-      await page.run('#upgrading-apply')
+      await clones.current.run('#upgrading-apply')
       // Both builds may have the same version number.
       expect(await untilRunning(IMAGES.mintonce)).not.toBe(before.digest)
     })

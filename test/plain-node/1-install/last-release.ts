@@ -1,0 +1,64 @@
+/** The pods of the last release, and a clone of each version in which to follow docs/installation/upgrading.md. */
+import { cp, readFile, rm, writeFile } from 'node:fs/promises'
+import { join } from 'node:path'
+import { expect } from 'vitest'
+import { parse, stringify } from 'yaml'
+import { PATIENT } from '../../support/backends/settings.ts'
+import type { Anything } from '../../support/kube.ts'
+import { get, kubectl, retry, rolledOut } from '../../support/node/cluster.ts'
+import { IMAGES } from '../../support/node/images.ts'
+import { open } from '../../support/node/install.ts'
+import { buildRelease, LAST_RELEASE } from '../../support/tools/releases.ts'
+import { withoutMintonce, withoutOperator } from '../states.ts'
+
+const PAGE = 'docs/installation/upgrading.md'
+/** Two replicas of the mint service, the Login controller and the operator. */
+const POD_COUNT = 4
+
+/** Sets the image, and gives the mint service time for an API server that a busy machine has stalled. */
+async function customize(deploy: string, image: string): Promise<void> {
+  const [newName, newTag] = image.split(':')
+  const env = Object.entries(PATIENT).map(([name, value]) => ({ name, value }))
+  const target = { kind: 'Deployment', name: 'mintonce-apiserver' }
+  const spec = { template: { spec: { containers: [{ name: 'mintonce', env }] } } }
+  const patch = JSON.stringify({
+    apiVersion: 'apps/v1',
+    kind: target.kind,
+    metadata: { name: target.name },
+    spec,
+  })
+  const file = join(deploy, 'image/kustomization.yaml')
+  const component = parse(await readFile(file, 'utf8'))
+  const images = [{ ...component.images[0], newName, newTag }]
+  await writeFile(file, stringify({ ...component, images, patches: [{ target, patch }] }))
+}
+
+export type Clones = Awaited<ReturnType<typeof installLastRelease>>
+
+/** Replaces whatever is installed. */
+export async function installLastRelease() {
+  await withoutOperator()
+  await withoutMintonce()
+  const [current, released] = [await open(PAGE), await open(PAGE)]
+  await customize(join(current.folder, 'deploy'), IMAGES.mintonce)
+
+  const deploy = join(released.folder, 'deploy')
+  await rm(deploy, { recursive: true })
+  await cp(join(await buildRelease(LAST_RELEASE), 'deploy'), deploy, { recursive: true })
+  await customize(deploy, IMAGES.released)
+  await kubectl('apply -k', join(deploy, 'complete'))
+  await rolledOut('mintonce')
+  return { current, released, remove: () => Promise.all([current.remove(), released.remove()]) }
+}
+
+/** Waits until all pods of mintonce name this image. Returns the digest of what the kubelet has started in them. */
+export function untilRunning(image: string): Promise<string> {
+  return retry(async () => {
+    const pods: Anything[] = (await get('-n mintonce pods -l app.kubernetes.io/name=mintonce')).items
+    expect(pods.map(({ spec }) => spec.containers[0].image)).toEqual(Array(POD_COUNT).fill(image))
+    const containers = pods.map(({ status }) => status.containerStatuses[0])
+    const { imageID } = containers[0]
+    expect(containers).toMatchObject(Array(POD_COUNT).fill({ ready: true, imageID }))
+    return imageID.replace(/.*@/, '')
+  })
+}
