@@ -3,7 +3,7 @@ import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vit
 import { FIELD_SERVERS, MAIN_SERVERS } from '../../support/databases/field.ts'
 import { type DatabaseServer, HOST, newPassword } from '../../support/databases/server.ts'
 import { eventually } from '../../support/eventually.ts'
-import { RESYNC_MS } from '../../support/in-memory/operator-world.ts'
+import { createWorld, RESYNC_MS, secretWith } from '../../support/in-memory/operator-world.ts'
 import { createKit, type Kit, OWNER } from '../account-sets/kit.ts'
 import { testInterruptions } from './interruptions.ts'
 import { createPlace } from './place.ts'
@@ -26,6 +26,48 @@ describe.each(FIELD_SERVERS.map((each) => [each.name, each] as const))('%s', (_,
 })
 
 function testCopies(kit: Kit): void {
+  test('refuses to lock out an AccountSet that has the same admin user in another Secret, unless forced', async () => {
+    const place = await createPlace(kit)
+    await place.settle()
+    /** Its spec does not show that it has the same server, because the address is in its Secret. */
+    async function addNeighbor(name: string, username: string, password: string) {
+      const { engine, host, port, tls } = kit.server().endpoint
+      const world = createWorld([], name, (endpoint) => kit.open(endpoint))
+      world.store(secretWith('copy', { username, password, host, port: `${port}`, 'ca.crt': tls.ca ?? '' }))
+      world.edit({ server: { engine, adminSecret: 'copy' } })
+      await world.reconcile()
+      expect(world.ready()).toMatchObject({ status: 'True' })
+      return world.set()
+    }
+    const sharer = await addNeighbor('billing', 'mintonce', place.firstPassword)
+    const before = place.secret()
+    expect(await place.rotate({ neighbors: [sharer] })).toEqual({
+      code: 1,
+      output: expect.stringMatching(/would lock out AccountSet "billing".*adminSecret to admin.*--force/),
+    })
+    expect([place.secret(), await place.works(place.firstPassword)]).toEqual([before, true])
+
+    expect(await place.rotate({ neighbors: [sharer], isForced: true })).toEqual({
+      code: 0,
+      output: expect.stringContaining('warning: AccountSet billing'),
+    })
+    await place.expectFinished()
+
+    const otherPassword = newPassword()
+    await kit.forThisTest(
+      kit.isPostgresql
+        ? `CREATE USER other_admin SUPERUSER PASSWORD '${otherPassword}'`
+        : `CREATE USER other_admin IDENTIFIED BY '${otherPassword}'; GRANT ALL ON *.* TO other_admin WITH GRANT OPTION`,
+      'DROP USER other_admin',
+    )
+    const edited = { ...sharer, metadata: { ...sharer.metadata, generation: 9 } }
+    const unrelated = await addNeighbor('reports', 'other_admin', otherPassword)
+    expect(await place.rotate({ neighbors: [edited, unrelated] })).toEqual({
+      code: 0,
+      output: expect.not.stringContaining('warning: AccountSet'),
+    })
+  })
+
   test('keeps both passwords until a lagging replica has the new one', async () => {
     const replica = await kit.server().startReplica()
     onTestFinished(replica.stop)

@@ -2,6 +2,7 @@
  * Decides whether an AccountSet can leave a rejected admin password alone for a while. Repeated failed logins fill the
  * server's log and can get the operator banned, but a pause must never delay a revocation, an expiry or a new password.
  */
+import { hasPassed } from '../../../credentials/secret/expiry-time.ts'
 import { type AccountSet, listCredentials } from '../../../k8s/crds/account-set.ts'
 import type { AccountSecret } from '../kubernetes/account-secret.ts'
 import { byCredential, isAwaited } from './desired-state.ts'
@@ -25,7 +26,7 @@ export function trackQuiet(takeSnapshot: () => Snapshot): (rejectedAt: number) =
     const snapshot = takeSnapshot()
     const inputs = `${snapshot.set?.metadata.generation}/${snapshot.adminSecretVersion}`
     if (inputs !== seen.inputs) seen = { inputs, since: performance.now() }
-    return seen.since < rejectedAt && !mayHavePendingChange(snapshot)
+    return seen.since <= rejectedAt && !mayHavePendingChange(snapshot)
   }
 }
 
@@ -33,14 +34,11 @@ function mayHavePendingChange({ set, secrets, scheduler, now }: Snapshot): boole
   if (set === undefined || secrets === undefined) return true
   return (
     hasAwaitedAccount(set, secrets) ||
-    secrets.some((secret) => hasExpired(secret, now)) ||
+    secrets.some(({ password }) => password.is === 'live' && hasPassed(password.expiresAt, now)) ||
     (set.status?.strayUsers ?? []).some(({ state }) => state !== undefined) ||
     (scheduler !== undefined && hasAwaitedMember(set, scheduler, now))
   )
 }
-
-const hasExpired = ({ password }: AccountSecret, now: number): boolean =>
-  password.is === 'live' && Date.parse(password.expiresAt ?? '') <= now
 
 function hasAwaitedAccount({ metadata, spec, status }: AccountSet, secrets: readonly AccountSecret[]) {
   const accounts = (spec.accounts ?? []).flatMap((entry) => listCredentials(metadata.name, entry))

@@ -1,11 +1,23 @@
 /** When the operator makes passes, and what its metrics say. The clock is not real. */
-import { afterEach, beforeEach, expect, onTestFinished, test, vi } from 'vitest'
+import { afterEach, beforeEach, describe, expect, onTestFinished, test, vi } from 'vitest'
+import { openDatabase } from '../../../../src/controllers/operator/connections/open-database.ts'
 import type { OperatorCluster } from '../../../../src/controllers/operator/kubernetes/cluster.ts'
 import { createMetricsApp } from '../../../../src/controllers/operator/metrics.ts'
 import { startOperator } from '../../../../src/controllers/operator/operator.ts'
-import { createWorld, JANE, RESYNC_MS, WEB, type World } from '../../../support/in-memory/operator-world.ts'
+import { toTimestamp } from '../../../../src/core/text.ts'
+import { WrongPassword } from '../../../../src/databases/errors.ts'
+import {
+  createWorld,
+  JANE,
+  RESYNC_MS,
+  secretWith,
+  WEB,
+  type World,
+} from '../../../support/in-memory/operator-world.ts'
+import { createTeamWorld } from '../../../support/in-memory/team-world.ts'
 import type { Anything } from '../../../support/kube.ts'
 import { createTeamPlace } from './reconcile/teams/place.ts'
+import { poolOf, serverInMemory } from './server.ts'
 
 beforeEach(() => void vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout', 'Date'] }))
 afterEach(() => void vi.useRealTimers())
@@ -284,5 +296,97 @@ test("another AccountSet's user is among the other users only while that Account
       { name: 'bill', accountSet: 'db/billing' },
       { name: 'remote', accountSet: 'elsewhere/db/billing' },
     ],
+  })
+})
+
+describe('after the server has rejected the admin password', () => {
+  const MINUTE_MS = 60_000
+  const VERIFIER = `SCRAM-SHA-256$4096:${'A'.repeat(22)}==$${'A'.repeat(43)}=:${'A'.repeat(43)}=`
+
+  /** Returns just after a failed login, when the pause has reached its limit. Jane and Mia have passwords. */
+  async function startLockedOut(expiresInMs = 600 * MINUTE_MS) {
+    vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout', 'Date', 'performance'] })
+    const server = serverInMemory()
+    server.overrides.checkAdminUser = async () => ({ canTerminateSessions: true, isSuperuser: false })
+    const admin = { password: 'admin-password', logins: [] as number[] }
+    let restarted = Promise.withResolvers<void>()
+    const pool = poolOf(({ password }) => {
+      admin.logins.push(Date.now())
+      if (password !== admin.password) throw new WrongPassword('LoginRefused', 'wrong password')
+      return { ...server.connect(), closed: restarted.promise }
+    })
+    const world = createTeamWorld({ privileges: {}, openDatabase: (each) => openDatabase(each, { pool }) })
+    world.edit({ accounts: [{ name: 'jane' }, { name: 'unused' }] })
+    await start(world)
+    world.mint('jane', { expiresAt: toTimestamp(Date.now() + expiresInMs) }, VERIFIER)
+    world.member('mia').mint()
+    await wait(5000)
+    expect(world.user('jane').state).toBe('Applied')
+
+    admin.password = 'changed'
+    admin.logins.length = 0
+    restarted.resolve()
+    restarted = Promise.withResolvers()
+    await wait(30 * MINUTE_MS)
+    const { length } = admin.logins
+    for (let seconds = 0; seconds < 610 && admin.logins.length === length; seconds++) await wait(1000)
+    expect(world.ready().reason).toBe('LoginRefused')
+    const pauses = admin.logins.slice(1).map((at, index) => at - (admin.logins[index] ?? 0))
+    admin.logins.length = 0
+    return { world, admin, pauses }
+  }
+
+  test('the pause doubles up to ten minutes, and the operator recovers by itself', async () => {
+    const { world, admin, pauses } = await startLockedOut()
+    expect(pauses.map((pause) => Math.floor(pause / MINUTE_MS))).toEqual([0, 0, 1, 2, 4, 8, 10, 10])
+    admin.password = 'admin-password'
+    await wait(9 * MINUTE_MS)
+    expect(admin.logins).toEqual([])
+    await wait(MINUTE_MS + 10_000)
+    expect(world.ready().status).toBe('True')
+  })
+
+  type Change = (world: ReturnType<typeof createTeamWorld>) => unknown
+
+  test.for<[string, Change]>([
+    ['a revocation', (world) => world.revoke('jane')],
+    ['a new password', (world) => world.mint('unused', {}, VERIFIER)],
+    ['a removed account', (world) => world.edit({ accounts: [{ name: 'unused' }] })],
+    ["a member's revocation", (world) => world.member('mia').revoke()],
+    ["a member's deleted Secret", (world) => world.remove(world.member('mia').secret())],
+    ['a removed team', (world) => world.edit({ teams: [] })],
+  ])('it keeps trying every 15 seconds while %s is pending', async ([, change]) => {
+    const { world, admin } = await startLockedOut()
+    change(world)
+    await wait(2 * MINUTE_MS)
+    expect(admin.logins.length).toBeGreaterThanOrEqual(7)
+  })
+
+  test('it keeps trying once a password has expired', async () => {
+    const { admin } = await startLockedOut(40 * MINUTE_MS)
+    await wait(2 * MINUTE_MS)
+    expect(admin.logins).toEqual([])
+    await wait(5 * MINUTE_MS)
+    expect(admin.logins.length).toBeGreaterThanOrEqual(7)
+  })
+
+  test.for<[string, Change]>([
+    ['a Secret with the same password', (world) => world.store(world.secrets.get('admin'))],
+    ['a new spec', (world) => world.edit({})],
+  ])('%s causes one attempt', async ([, change]) => {
+    const { world, admin } = await startLockedOut()
+    await wait(MINUTE_MS)
+    change(world)
+    await wait(10_000)
+    expect(admin.logins).toHaveLength(1)
+    await wait(5 * MINUTE_MS)
+    expect(admin.logins).toHaveLength(1)
+  })
+
+  test('a corrected Secret works as soon as it is read', async () => {
+    const { world } = await startLockedOut()
+    world.store(secretWith('admin', { username: 'admin', password: 'changed' }))
+    await wait(10_000)
+    expect(world.ready().status).toBe('True')
   })
 })
