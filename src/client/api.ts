@@ -110,6 +110,10 @@ export interface Credential {
     readonly missingRights?: string
     /** How the two users of the account's entry in an AccountSet differ, if a rotation could break the application. */
     readonly unequalUsers?: string
+    /** The access that the account's user has and the other user of its entry lacks. It blocks a scheduled rotation. */
+    readonly exclusiveAccess?: string
+    /** A rotation had retired the password, and a restore has brought it back. Its Login rotates once. */
+    readonly hasRetiredPassword?: boolean
     /** Stored code that would block the revocation of the password, if a Login uses the account. */
     readonly blockingCode?: string
     /** The user's open sessions. An AccountSet reports them while a Login moves between its accounts. */

@@ -23,6 +23,8 @@ export interface Comparison {
   readonly levelSettings: readonly Setting[]
   /** The id of the password of `holder`. A cached answer must not be reused after the password has changed. */
   readonly passwordId: string | undefined
+  /** PostgreSQL: clients connect through `clientHost`, which may be a pooler on the server's own machine. */
+  readonly hasClientHost?: boolean | undefined
 }
 
 /** Something that takes effect for `holder`, and that the other user of its entry lacks. */
@@ -30,6 +32,11 @@ export interface Difference {
   readonly holder: string
   /** A description that follows "has" in a message, such as "SELECT on the table public.orders". */
   readonly what: string
+  /**
+   * Whether it is access that only an administrator can have given, so that it blocks a scheduled rotation. What a session
+   * could create, such as a setting or an object, must not: a leaked password could then keep itself valid.
+   */
+  readonly isAccess: boolean
   /** The SQL that removes the difference. Differences may share a statement, which must then run only once. */
   readonly statements: readonly string[]
   /** PostgreSQL: the database in which the statements must run. Absent if any will do. */

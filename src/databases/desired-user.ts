@@ -137,6 +137,8 @@ export interface DesiredUser extends PrivilegeSpec, LevelPrivileges, Pick<Accoun
   readonly partner?: string
   /** If this is absent, the user's TLS settings stay as they are. */
   readonly tls?: DesiredTls
+  /** Set with `partner` if the AccountSet has a `clientHost`. */
+  readonly hasClientHost?: true
   /** Whether the result should include a summary of the user's sessions. */
   readonly countsSessions: boolean
   /** The `versionOf` that is known to have been applied for the current spec, usually from the status. */

@@ -196,10 +196,11 @@ function mayBeUnlistedFailure({ teams }: Status, { team = '' }: Stored, user: Us
  */
 function withRotationRisks(verdict: EngineVerdict): EngineVerdict {
   if (verdict.status !== 'True') return verdict
-  const { unequalUsers, blockingCode } = verdict.report ?? {}
+  const { unequalUsers, exclusiveAccess, blockingCode } = verdict.report ?? {}
   const sentences = [
     verdict.message,
     ...(unequalUsers ? ['The two users of its entry differ: see status.unequalUsers'] : []),
+    ...(exclusiveAccess ? ['The other user lacks some of its access: see status.exclusiveAccess'] : []),
     ...(blockingCode ? [`A revocation would be blocked by ${blockingCode}`] : []),
   ]
   return { ...verdict, message: sentences.join('. ') }
@@ -296,6 +297,8 @@ function judgeUser(who: string, user: User, { value, isRevoked }: Stored): Engin
   const report = {
     ...counted,
     ...(unequalUsers && { unequalUsers }),
+    ...(user.exclusiveAccess && { exclusiveAccess: user.exclusiveAccess }),
+    ...(user.hasRetiredPassword && { hasRetiredPassword: true as const }),
     ...(user.blockingCode && { blockingCode: user.blockingCode }),
     ...(missingRights && {
       missingRights: `${missingRights} An administrator finds the remedy in the status of ${who}.`,

@@ -209,6 +209,10 @@ export interface DatabaseReport {
   readonly missingRights?: string
   /** How the user differs from the other user of its entry. */
   readonly unequalUsers?: string
+  /** The access that the user has and the other user of its entry lacks. */
+  readonly exclusiveAccess?: string
+  /** Set if a rotation had retired the password before a restore brought it back. */
+  readonly hasRetiredPassword?: true
   /** Stored code that would block the revocation of the user's password. */
   readonly blockingCode?: string
   /** Set if revoking a password does not terminate the user's sessions. */

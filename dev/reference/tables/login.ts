@@ -66,7 +66,7 @@ export const READY_REASONS: Readonly<Record<State['reason'], Advice>> = {
     'Run `mintonce rotate`, or change `spec.rotation.request`, to deliver a new password.',
   ],
   RotationBlocked: [
-    'A rotation is due, but it would lock the application out. The old password still works.',
+    'A rotation is due, but it would lock the application out or take some of its access. The old password still works.',
     '[Remove the obstacle](../applications/rotation-problems.md#pre-rotation-checks).',
   ],
 }
@@ -121,13 +121,13 @@ export const ROTATABLE_REASONS: Readonly<Record<'NoObstacle' | Obstacle['reason'
     ],
     MirroredSecret: [
       'An annotation or a label shows that a tool such as Reflector copies the Secret. A rotation does not restart the pods that read a copy.',
-      'No.',
+      'Unless the rotation is requested.',
       'Create a Login for each namespace. See [Mirrored Secrets](rotation.md#mirrored-secrets).',
     ],
     UnequalUsers: [
       'The AccountSet operator has found a grant, a role or a setting that only one of the two database users has.',
-      'No.',
-      'Run the SQL in the message. See [Unequal users](../applications/rotation-problems.md#unequal-users).',
+      'If the next user lacks a grant, a role, a policy or a `pg_hba.conf` rule, unless the rotation is requested.',
+      'Run the SQL in the status of the AccountSet. See [Unequal users](../applications/rotation-problems.md#unequal-users).',
     ],
     BlockingCode: [
       'On MariaDB, a database user is the definer of an event or a procedure that would block the revocation of its password.',

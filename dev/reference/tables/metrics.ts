@@ -92,7 +92,7 @@ export const METRICS = {
       type: 'counter',
       labels: ['cause'],
       meaning:
-        'The deliveries of a password. The cause is `first`, `request`, `schedule`, `accounts` (the Login names other accounts) or `repair`.',
+        'The deliveries of a password. The cause is `first`, `request`, `schedule`, `accounts` (the Login names other accounts), `repair` or `restore` (a restore had brought back a retired password).',
     },
     mintonce_login_rotation_blocked: {
       type: 'gauge',

@@ -2,6 +2,7 @@
 
 import { kubectlIn } from '../../controllers/logins/consumers/remedies.ts'
 import { hasOutage } from '../../controllers/logins/health/health.ts'
+import { isScheduled } from '../../controllers/logins/schedule.ts'
 import { REASONS } from '../../controllers/logins/status.ts'
 import { shellWord } from '../../core/text.ts'
 import {
@@ -103,11 +104,9 @@ function findCurrent(login: Login, type: LoginCondition['type']): LoginCondition
 function checkRotatable(login: Login, accountSets: Live['accountSets']): readonly CheckResult[] {
   const condition = findCurrent(login, 'Rotatable')
   if (!condition || condition.status === 'True') return []
+  if (condition.status === 'False' && isScheduled(login)) return [fromCondition(error, login, condition)]
   if (isReportedByAccountSet(login, accountSets, condition.reason)) return []
-  const { status } = condition
-  const { schedule, suspend } = login.spec.rotation ?? {}
-  const level = status === 'False' && schedule && !suspend ? error : warning
-  return [fromCondition(level, login, condition)]
+  return [fromCondition(warning, login, condition)]
 }
 
 function checkDegraded(login: Login): readonly CheckResult[] {

@@ -19,6 +19,8 @@ export interface LoginAccount extends PasswordRef {
   readonly accountSet?: string | undefined
   readonly sessions?: Credential['status']['sessions']
   readonly unequalUsers?: string | undefined
+  readonly exclusiveAccess?: string | undefined
+  readonly hasRetiredPassword?: boolean | undefined
   readonly blockingCode?: string | undefined
   /** The account Secret was restored, and the database user still has a newer password that pods may be using. */
   readonly hasNewerPassword?: boolean
@@ -80,6 +82,8 @@ export function toAccount(
     accountSet,
     sessions: status.sessions,
     unequalUsers: status.unequalUsers,
+    exclusiveAccess: status.exclusiveAccess,
+    hasRetiredPassword: status.hasRetiredPassword,
     blockingCode: status.blockingCode,
     // `setElsewhere`: the operator has found that the user can log in, although the account Secret is unissued or stale. If
     // it is unissued, an AccountSet has adopted a user that is in use, like one whose password was set manually.

@@ -24,7 +24,7 @@ export function createLoginMetrics(now: () => number) {
     labelNames: ['cause'],
   })
   // Without a first sample, Prometheus would miss the first increase.
-  for (const cause of ['first', 'request', 'schedule', 'accounts', 'repair'] satisfies MintCause[])
+  for (const cause of ['first', 'request', 'schedule', 'accounts', 'repair', 'restore'] satisfies MintCause[])
     deliveries.inc({ cause }, 0)
   const age = probes.gauge({
     name: 'mintonce_login_password_age_seconds',

@@ -9,6 +9,9 @@ import { type Login, type LoginSpec, rotationRequest } from '../../k8s/crds/logi
 export const hasNewRequest = (login: Login, served: string): boolean =>
   rotationRequest(login) !== '' && rotationRequest(login) !== served
 
+export const isScheduled = ({ spec: { rotation } }: Login): boolean =>
+  Boolean(rotation?.schedule) && !rotation?.suspend
+
 /** The first scheduled time after `since`, if any. None while suspended. Throws for an invalid schedule or time zone. */
 export function nextScheduled(
   { schedule, timeZone, suspend }: LoginSpec['rotation'] = {},

@@ -78,6 +78,8 @@ export interface CredentialView {
     readonly clientHost?: string
     readonly missingRights?: string
     readonly unequalUsers?: string
+    readonly exclusiveAccess?: string
+    readonly hasRetiredPassword?: true
     readonly blockingCode?: string
     readonly sessions?: DatabaseReport['sessions']
   }
@@ -233,6 +235,8 @@ export function completeView(
     reportedMembers,
     mayHaveLostMembers,
     unequalUsers,
+    exclusiveAccess,
+    hasRetiredPassword,
     blockingCode,
   } = report
   const password = { ...view.status.password, ...(hasOtherPassword && { setElsewhere: true as const }) }
@@ -252,6 +256,8 @@ export function completeView(
     ...(clientHost && { clientHost }),
     ...(missingRights && { missingRights }),
     ...(unequalUsers && { unequalUsers }),
+    ...(exclusiveAccess && { exclusiveAccess }),
+    ...(hasRetiredPassword && { hasRetiredPassword }),
     ...(blockingCode && { blockingCode }),
   }
   if (!hasPassed(password.expiresAt, now)) return { ...view, status }

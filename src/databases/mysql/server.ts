@@ -12,6 +12,8 @@ export interface GrantSource {
   readonly object?: string
   readonly column?: string
   readonly privileges: string
+  /** A condition: the grantee has made the grant itself. */
+  readonly isOwn?: string
 }
 
 /** The differences between MySQL and MariaDB. */

@@ -43,6 +43,9 @@ export async function createEntry(kit: Kit, spec: Account['spec'], changes: Part
     b,
     warnings,
     finding,
+    /** The `exclusiveAccess` of both users. */
+    exclusive: async (operator = shop.operator) =>
+      (await shop.apply(operator)).map(({ exclusiveAccess }) => exclusiveAccess),
     run,
     /** Changes the privileges in the entry. */
     edit(next: Account['spec']): void {

@@ -30,6 +30,19 @@ export function testMysqlGrants(kit: Kit): void {
 }
 
 export function testMysqlEdgeCases(kit: Kit): void {
+  test("a grant on a routine is exclusive access, unless the user's own session has created that routine", async () => {
+    const { shop, a, b, finding, exclusive, may } = await createEntry(kit, {
+      privileges: ['SELECT', 'CREATE ROUTINE'],
+    })
+    expect(await may(a, 'CREATE PROCEDURE mine() DO 1')).toBe(true)
+    expect(await finding()).toContain('PROCEDURE')
+    expect(await exclusive()).toEqual([undefined, undefined])
+
+    await shop.asAdmin(`CREATE PROCEDURE tidy() DO 1; GRANT EXECUTE ON PROCEDURE tidy TO ${a.sql}`)
+    expect([await may(a, 'CALL tidy()'), await may(b, 'CALL tidy()')]).toEqual([true, false])
+    expect(await exclusive()).toEqual([`EXECUTE on PROCEDURE ${shop.sql}.\`tidy\``, undefined])
+  })
+
   test('ignores a grant that the other user has through its entry, until the entry drops it', async () => {
     const { shop, a, b, edit, finding, fix } = await createEntry(kit, { access: 'write' })
     b.revoke()

@@ -5,9 +5,13 @@ import { codeOf } from '../../support/pages/code.ts'
 import type { Kit } from './kit.ts'
 import { createEntry } from './unequal-users-kit.ts'
 
+const REVOKE_RULES =
+  'REVOKE ALL ON pg_hba_file_rules FROM mintonce; REVOKE ALL ON FUNCTION pg_hba_file_rules FROM mintonce'
+
 export function testPostgresqlEdgeCases(kit: Kit): void {
   testObjects(kit)
   testLogins(kit)
+  testExclusiveAccess(kit)
 }
 
 export function testPostgresqlGrants(kit: Kit): void {
@@ -153,18 +157,81 @@ function testLogins(kit: Kit): void {
     await writeFile(file, `host all ${user} 127.0.0.1/32 md5\nhost all ${user} 10.0.0.0/8 md5\n${original}`)
     expect(await finding()).toBeUndefined()
 
-    const revoke =
-      'REVOKE ALL ON pg_hba_file_rules FROM mintonce; REVOKE ALL ON FUNCTION pg_hba_file_rules FROM mintonce'
-    await kit.forThisTest(codeOf('#login-postgresql-rules'), revoke)
+    await kit.forThisTest(codeOf('#login-postgresql-rules'), REVOKE_RULES)
     const operator = shop.open()
     expect(await finding(operator)).toMatch(
       /has the rule in line 2 of pg_hba\.conf\. .* to line 2 of pg_hba\.conf/,
     )
 
-    await kit.asAdmin(revoke)
+    await kit.asAdmin(REVOKE_RULES)
     await kit.asAdmin(`GRANT pg_read_all_settings TO ${a.sql}`)
     expect(await finding(operator), 'the comparison continues without the rules').toContain(
       'pg_read_all_settings',
     )
+  })
+}
+
+function testExclusiveAccess(kit: Kit): void {
+  const NONE = [undefined, undefined]
+
+  test.for([
+    ['a grant', 'GRANT SELECT ON prices TO %', 'SELECT on the table public.prices'],
+    ['a policy', 'CREATE POLICY mine ON prices TO % USING (TRUE)', 'the policy mine'],
+    ['an attribute', 'ALTER ROLE % BYPASSRLS', 'BYPASSRLS'],
+  ] as const)('%s from an administrator is exclusive access', async ([, sql, what]) => {
+    const { shop, b, exclusive, fix } = await createEntry(kit, { access: 'read' })
+    await shop.asAdmin(sql.replace('%', b.sql))
+    expect(await exclusive()).toEqual([undefined, expect.stringContaining(what)])
+    await fix()
+    expect(await exclusive()).toEqual(NONE)
+  })
+
+  test.for(['open', 'closed'])(
+    'nothing that a session creates is exclusive access, in a database that is %s to the admin user',
+    async (state) => {
+      const { shop, a, b, exclusive, finding, may } = await createEntry(kit, { memberOf: ['app'] })
+      await shop.asAdmin(`ALTER DATABASE ${shop.sql} OWNER TO app; GRANT CREATE ON SCHEMA public TO app`)
+      if (state === 'closed') await kit.asAdmin(`REVOKE ALL ON DATABASE ${shop.sql} FROM PUBLIC, mintonce`)
+      const ofSession = `CREATE TABLE mine (); CREATE POLICY own ON mine TO ${b.sql} USING (TRUE);
+        GRANT SELECT ON mine TO ${b.sql}; REVOKE ALL ON mine FROM CURRENT_USER;
+        CREATE TABLE ours (); ALTER TABLE ours OWNER TO app; REVOKE ALL ON ours FROM app;
+        GRANT SELECT ON ours TO CURRENT_USER; ALTER ROLE CURRENT_USER SET work_mem = '5MB'`
+      expect(await may(a, ofSession)).toBe(true)
+      expect(await finding()).toContain(`Only ${JSON.stringify(b.username)} has`)
+      expect(await exclusive()).toEqual(NONE)
+
+      await shop.asAdmin(`GRANT SELECT ON prices TO ${a.sql}`)
+      expect([await may(a, 'TABLE prices'), await may(b, 'TABLE prices')]).toEqual([true, false])
+      expect(await exclusive()).toEqual([expect.stringContaining(shop.name), undefined])
+    },
+  )
+
+  test('pg_hba.conf gives exclusive access if it rejects one user, and a warning if it rejects both', async () => {
+    const { shop, a, b, exclusive, warnings, may } = await createEntry(kit, { access: 'read' })
+    const [{ hba_file } = {}] = await kit.asAdmin('SHOW hba_file')
+    const file = String(hba_file)
+    const original = await readFile(file, 'utf8')
+    const logsIn = (user: typeof a) => may(user, 'SELECT 1').catch(() => false)
+    async function reject(...users: readonly (typeof a)[]): Promise<void> {
+      await writeFile(file, `${users.map(({ sql }) => `host all ${sql} all reject\n`).join('')}${original}`)
+      await kit.asAdmin('SELECT pg_reload_conf()')
+      const expected = [a, b].map((user) => !users.includes(user))
+      await expect.poll(() => Promise.all([a, b].map(logsIn)), { timeout: 20_000 }).toEqual(expected)
+    }
+    onTestFinished(() => writeFile(file, original))
+    await kit.forThisTest(codeOf('#login-postgresql-rules'), REVOKE_RULES)
+    const operator = shop.open()
+    const ofRules = async () => (await warnings(operator)).filter((text) => text.includes('pg_hba.conf'))
+
+    await reject(b)
+    expect(await exclusive(operator)).toEqual([expect.stringContaining('line 1 of pg_hba.conf'), undefined])
+    expect(await ofRules()).toEqual([expect.stringContaining(`Remove ${b.sql} from line 1`)])
+
+    await reject(a, b)
+    const warning = expect.stringContaining(`No rule in pg_hba.conf lets an application log in`)
+    expect([await ofRules(), await exclusive(operator)]).toEqual([[warning, warning], NONE])
+
+    await reject()
+    expect(await ofRules()).toEqual([])
   })
 }

@@ -49,6 +49,10 @@ function testReporting(kit: Kit): void {
     expect(await works(`${set.username}-b`)).toBe(true)
     const summary = expect.stringContaining(`Only "${set.username}-a" has`)
     expect([set.user('app-a').unequalUsers, set.user('app-b').unequalUsers]).toEqual([summary, summary])
+    expect([set.user('app-a').exclusiveAccess, set.user('app-b').exclusiveAccess]).toEqual([
+      expect.stringContaining(kit.isPostgresql ? 'pg_read_all_settings' : 'INSERT on `elsewhere`.*'),
+      undefined,
+    ])
     await set.resync()
     expect(
       set.events.filter(({ note }) => note?.includes('are unequal') && !note.includes('Warning for')),
@@ -56,7 +60,7 @@ function testReporting(kit: Kit): void {
 
     await kit.asAdmin(undo.replace('%', `${set.username}-a`))
     await set.resync()
-    expect(JSON.stringify(set.status())).not.toMatch(/unequal/i)
+    expect(JSON.stringify(set.status())).not.toMatch(/unequal|exclusiveAccess/i)
   })
 
   test('the comparison adds no statement and no connection to an idle resync', async () => {

@@ -1,6 +1,6 @@
-/** Which rules of pg_hba.conf make two users unequal. */
+/** Which rules of pg_hba.conf make two users unequal, or keep both out. */
 import { expect, test } from 'vitest'
-import { compareRules, type Rule } from '../../../src/databases/postgresql/differences/hba.ts'
+import { admitsNeither, compareRules, type Rule } from '../../../src/databases/postgresql/differences/hba.ts'
 
 const COMPARISON = {
   holder: 'a',
@@ -23,7 +23,7 @@ function toRule(text: string, index: number): Rule {
     type,
     databases: databases.split(','),
     users: users.split(','),
-    address,
+    address: type === 'local' ? null : address,
     netmask,
     method,
   }
@@ -33,7 +33,7 @@ function toRule(text: string, index: number): Rule {
 test.for<[string, readonly string[], readonly number[]]>([
   ['a rule for one user', ['host all a all md5'], [1]],
   ['the same rule for each user', ['host all a all md5', 'host all b all scram-sha-256'], []],
-  ['a rejection for one user', ['host all a all reject', 'host all a,b all md5'], [1]],
+  ['a certificate for one user, and no rule for the other', ['hostssl all a all cert'], [1]],
   ['a rejection that the other user gets anyway', ['host all a all reject'], []],
   ['a rule after a rejection for both', ['host all a,b all reject', 'host all a all md5'], []],
   ['an exception from a rejection', ['host all a all md5', 'host all a,b all reject'], [1]],
@@ -49,4 +49,38 @@ test.for<[string, readonly string[], readonly number[]]>([
   expect(compareRules(rules.map(toRule), COMPARISON).map(({ what }) => what)).toEqual(
     lines.map((line) => `the rule in line ${line} of pg_hba.conf`),
   )
+})
+
+test.for([
+  ['host all a all reject', 'host all a,b all md5'],
+  ['host all a all cert', 'host all a,b all md5'],
+  ['host all a all reject', 'hostssl shop a,b 10.0.0.0/255.0.0.0 md5'],
+  ['host shop a all reject', 'host all a,b 10.0.0.0/255.0.0.0 md5'],
+])('"%s" before "%s" gives the access to the other user', (lines) => {
+  expect(compareRules(lines.map(toRule), COMPARISON)).toMatchObject([
+    { holder: 'b', what: 'the access that line 1 of pg_hba.conf denies to "a"', isAccess: true },
+  ])
+})
+
+const ADMIN = 'host all admin all md5'
+const LOCAL = ['local all a,b - trust', 'host all a,b 127.0.0.1/255.255.255.255 md5', ADMIN]
+
+// biome-ignore format: one row on each line
+test.for<[string, readonly string[], boolean, { adminAddress?: string; hasClientHost?: true }?]>([
+  ['only the admin user has a rule', [ADMIN], true],
+  ['a rule rejects both first', ['host shop a,b all reject', 'host all a,b all md5'], true],
+  ['their rule is for another database', ['host reports,replication a,b all md5'], true],
+  ['their rule takes no password', ['hostssl all a,b all cert'], true],
+  ['only local rules match them', LOCAL, true],
+  ['only local rules match them, and the operator is local', LOCAL, false, { adminAddress: '127.0.0.6' }],
+  ['only local rules match them, and clients use a pooler', LOCAL, false, { hasClientHost: true }],
+  ['one of them has a rule', ['host shop b all md5'], false],
+  ['they are rejected only without TLS', ['hostnossl all a,b all reject', 'host all a,b all md5'], false],
+  ['they are rejected in another database', ['host reports a,b all reject', 'host all a,b all md5'], false],
+  ['a pattern may match the database', ['host /^sh a,b all md5'], false],
+  ['the rules cannot be read', [], false],
+])('whether neither user is admitted: %s', ([, lines, isShutOut, more = {}]) => {
+  const { adminAddress = '10.0.0.7', hasClientHost } = more
+  const server = { rules: lines.map(toRule), adminAddress }
+  expect(admitsNeither(server, { ...COMPARISON, hasClientHost }, 'shop')).toBe(isShutOut)
 })

@@ -167,6 +167,14 @@ test('a Credential shows that its users are unequal, and changes its message so 
   expect(equal).not.toHaveProperty('unequalUsers')
 })
 
+test('a Credential shows exclusive access, and a watch sends it although the users were unequal before', async () => {
+  const before = { unequalUsers: 'They differ.' }
+  const { status } = await viewOf(ISSUED, reporting({ ...before, exclusiveAccess: 'the role "app"' }))
+  const { conditions } = (await viewOf(ISSUED, reporting(before))).status
+  expect(status.exclusiveAccess).toBe('the role "app"')
+  expect(status.conditions?.[0]?.message).not.toBe(conditions?.[0]?.message)
+})
+
 test('a Credential shows the code that would block its revocation, also in the message that a watch compares', async () => {
   const blockingCode = 'the event `shop`.`nightly`'
   expect((await viewOf(ISSUED, reporting({ blockingCode }))).status).toMatchObject({

@@ -168,6 +168,8 @@ const adopted = {
   uncheckedReplicas: ['standby:5432'],
   missingRights: 'This user cannot read 1 table.',
   unequalUsers: 'Only one user has a grant.',
+  exclusiveAccess: 'SELECT on the table public.prices',
+  hasRetiredPassword: true,
   blockingCode: 'the event `shop`.`nightly`',
   sessions: { count: 1, addresses: ['10.0.0.7'], checkedAt: '2026-10-01T08:00:00.000Z' },
 }

@@ -1,7 +1,24 @@
-/** The operator's warnings about the users of a Login. The planner never sees them, so they cannot block a rotation. */
+/** The obstacles that the operator reports about the users of a Login. */
+import { fullName } from '../../../k8s/crds/login.ts'
 import { type LoginAccount, listedAccounts } from '../accounts.ts'
 import type { ObservedState } from '../plan/step.ts'
+import { lastDelivery } from '../secret/record.ts'
 import type { Obstacle } from './obstacles.ts'
+
+/**
+ * Finds access that the active user has and the next one lacks. The opposite does not block, because the application works
+ * without it.
+ */
+export function findLostAccess({ login, secret, accounts }: ObservedState): readonly Obstacle[] {
+  const last = lastDelivery(login, secret)
+  const active = last && accounts.get(fullName(last))
+  const next = listedAccounts(login, accounts).find(({ username }) => username !== active?.username)
+  if (!active?.exclusiveAccess || !active.isListed || !next) return []
+  const { namespace, accountSet, username, exclusiveAccess } = active
+  const message = `only the current user ${JSON.stringify(username)} has ${exclusiveAccess}, so the application can fail as ${JSON.stringify(next.username)}`
+  const remedy = `give that to both users or to neither, as the status of AccountSet ${namespace}/${accountSet} describes`
+  return [{ reason: 'UnequalUsers', blocks: true, allowsRequest: true, message, remedy }]
+}
 
 /**
  * Inserts the operator's warnings after the blocking obstacles. They precede the other warnings, which are often
@@ -14,7 +31,7 @@ export function withOperatorReports(
   const listed = listedAccounts(login, accounts)
   return [
     ...obstacles.filter(({ blocks }) => blocks),
-    ...findUnequalUsers(listed),
+    ...(obstacles.some(({ reason }) => reason === 'UnequalUsers') ? [] : findUnequalUsers(listed)),
     ...findBlockingCode(listed),
     ...obstacles.filter(({ blocks }) => !blocks),
   ]

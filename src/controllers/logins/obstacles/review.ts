@@ -4,10 +4,11 @@ import { toSentence } from '../../../core/finding.ts'
 import { accountNames, findCondition, fullName, secretName } from '../../../k8s/crds/login.ts'
 import type { Consumer } from '../consumers/consumers.ts'
 import type { ObservedState } from '../plan/step.ts'
+import { isScheduled } from '../schedule.ts'
 import { type Delivery, findStaleKeys, isUnfinished } from '../secret/secret.ts'
 import type { UntimedCondition } from '../status.ts'
 import { findObstacles, type Obstacle, OPERATOR_REASONS } from './obstacles.ts'
-import { withOperatorReports } from './operator-reports.ts'
+import { findLostAccess, withOperatorReports } from './operator-reports.ts'
 import { findTrackRecord } from './track-record.ts'
 
 /**
@@ -37,7 +38,7 @@ export function findLoginObstacles(
 /** Adds the way to override a blocking obstacle to its remedy. */
 export const asBlock = (obstacle: Obstacle): Obstacle => ({
   ...obstacle,
-  remedy: `${obstacle.remedy}. To rotate anyway, set spec.rotation.skipChecks: true`,
+  remedy: `${obstacle.remedy}. To rotate anyway, ${obstacle.allowsRequest ? 'run "mintonce rotate" or ' : ''}set spec.rotation.skipChecks: true`,
 })
 
 export const describeBlock = (obstacle: Obstacle): string => toSentence(asBlock(obstacle))
@@ -56,7 +57,12 @@ export function judgeNextRotation(
 ): UntimedCondition | undefined {
   if (observed.login.spec.rotation?.skipChecks) return undefined
   const type = 'Rotatable'
-  const [worst, ...others] = withOperatorReports(observed, findLoginObstacles(observed, consumers))
+  const found = findLoginObstacles(observed, consumers)
+  // Without a schedule, an obstacle that allows a request has nothing to block.
+  const obstacles = isScheduled(observed.login)
+    ? [...found, ...findLostAccess(observed)]
+    : found.map((each) => (each.allowsRequest ? { ...each, blocks: false } : each))
+  const [worst, ...others] = withOperatorReports(observed, obstacles)
   if (!worst)
     return {
       type,

@@ -14,6 +14,7 @@ import {
   toPasswordRef,
 } from '../accounts.ts'
 import type { Obstacle } from '../obstacles/obstacles.ts'
+import { findLostAccess } from '../obstacles/operator-reports.ts'
 import { describeBlock, findLoginObstacles } from '../obstacles/review.ts'
 import { findClaim, findUnrecorded, isBeforeFirstSecret } from '../secret/record.ts'
 import {
@@ -31,7 +32,14 @@ import { primeFile } from './prime.ts'
 import { hasOlderSecret, hasUnusedRestoredPassword } from './restored-password.ts'
 import { findAnswers } from './revoked.ts'
 import { awaitReadyRollouts } from './rollouts.ts'
-import { isRotation, type LoginStep, type MintCause, type ObservedState, stopWith } from './step.ts'
+import {
+  isRotation,
+  isUnattended,
+  type LoginStep,
+  type MintCause,
+  type ObservedState,
+  stopWith,
+} from './step.ts'
 import { awaitAccounts, awaitEngine, awaitUsers } from './waits.ts'
 
 /** How long another controller instance has for its next step before this one takes over. */
@@ -80,7 +88,11 @@ export function deliverNewPassword(
     const next = { account: minted, cause: held.cause ?? cause, last }
     return (
       // First give a value to any unissued account that the server reads from a file.
-      primeFile(observed, last) ?? awaitNewPassword(observed, next) ?? writePassword(observed, next, held)
+      primeFile(observed, last) ??
+      awaitNewPassword(observed, next) ??
+      // The operator compares the users again when it applies a password, and may only then find a recent grant.
+      rejectLostAccess(observed, cause) ??
+      writePassword(observed, next, held)
     )
   }
 
@@ -93,6 +105,7 @@ export function deliverNewPassword(
     awaitOtherClaim(observed) ??
     backOff(observed, next) ??
     rejectLockout(observed, next) ??
+    rejectLostAccess(observed, cause) ??
     rejectBlindHandover(observed, next) ??
     claimSecret(observed, next) ??
     mint(observed, next)
@@ -144,10 +157,21 @@ function rejectLockout(
   if (!isRotation(cause) || observed.login.spec.rotation?.skipChecks) return undefined
   if (!observed.consumers) return { do: 'find-consumers', triesRestarts: true }
   // Only a fixed username blocks a move to other accounts, because the old password works until its pods are gone.
-  const blocks = findBlocks(observed)
+  const blocks = findBlocks(observed).filter(({ allowsRequest }) => !allowsRequest || isUnattended(cause))
   const block = cause === 'accounts' ? blocks.find(isFixedUsername) : blocks[0]
   const mintsActiveAccount = last !== undefined && holds(account, last)
   if (!block) return mintsActiveAccount ? awaitReadyRollouts(observed, account) : undefined
+  return stopAt(block)
+}
+
+/** Stops an unattended rotation before it delivers if the next user lacks some access of the current one. */
+function rejectLostAccess(observed: ObservedState, cause: MintCause): LoginStep | undefined {
+  if (!isUnattended(cause) || observed.login.spec.rotation?.skipChecks) return undefined
+  const [block] = findLostAccess(observed)
+  return block && stopAt(block)
+}
+
+function stopAt(block: Obstacle): LoginStep {
   const message = `the rotation has not started, and the password still works. ${describeBlock(block)}`
   return stopWith('RotationBlocked', message, block.object ? { waitingFor: block.object } : {})
 }

@@ -113,12 +113,16 @@ function findRotationCause(
   { last, secret, active }: IntactDelivery,
 ): MintCause | undefined {
   if (!active.isListed) return 'accounts'
-  if (hasNewRequest(login, last.request)) return 'request'
+  // A rotation that has begun may have minted already, so it is finished even if its cause is gone.
+  const claim = readClaim(secret)
+  const hasBegunOnRequest = (claim?.answers?.request ?? last.request) !== last.request
+  if (hasNewRequest(login, last.request) || hasBegunOnRequest) return 'request'
   const scheduled = nextRotationTime(login, last)
   if (scheduled !== undefined && scheduled <= now) return 'schedule'
-  // A rotation that has begun may have minted already, so it is finished even if its cause is gone.
-  const hasBegun = readClaim(secret) !== undefined
-  return hasBegun ? 'request' : undefined
+  const isRestored = (last.wasRetired || active.hasRetiredPassword) && last.abandonedAt === undefined
+  if (isRestored && !login.spec.rotation?.suspend) return 'restore'
+  // Suspending the schedule must not unblock the rotation that it has begun. A claim without `answers` hides its cause.
+  return claim && (claim.answers ? 'schedule' : 'request')
 }
 
 /**

@@ -6,7 +6,10 @@ import { wasRestartedForOther } from '../consumers/old-pods.ts'
 import { render } from '../secret/secret.ts'
 import type { IntactDelivery, LoginStep, ObservedState } from './step.ts'
 
-/** Marks the delivery as rolling if a workload was last restarted for another password, so that it is restarted again. */
+/**
+ * Marks the delivery as rolling if a workload was last restarted for another password, so that it is restarted again. A
+ * rotation then follows, because that other password had replaced this one.
+ */
 export function resumeAfterRestore(
   { login, consumers }: ObservedState,
   { last, secret, credentials }: IntactDelivery,
@@ -17,5 +20,6 @@ export function resumeAfterRestore(
   if (!isNew || last.isRolling || login.spec.restart === false) return undefined
   if (!consumers) return { do: 'find-consumers' }
   if (!consumers.some((consumer) => wasRestartedForOther(consumer, login, last))) return undefined
-  return { do: 'record', secret: render(login, secret, credentials, { ...last, isRolling: true }) }
+  const record = { ...last, isRolling: true, wasRetired: true }
+  return { do: 'record', secret: render(login, secret, credentials, record) }
 }

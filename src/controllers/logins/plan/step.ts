@@ -51,12 +51,15 @@ export interface IntactDelivery {
 
 /**
  * Why a new password is needed. `accounts`: the active account has left the spec. `repair`: the Secret or the account has
- * lost the delivered password, or that password is stale.
+ * lost the delivered password, or that password is stale. `restore`: a restore has made a retired password the active one.
  */
-export type MintCause = 'first' | 'request' | 'schedule' | 'accounts' | 'repair'
+export type MintCause = 'first' | 'request' | 'schedule' | 'accounts' | 'repair' | 'restore'
 
 /** Whether the delivery replaces a working password, and can therefore wait. A first delivery or a repair does not. */
 export const isRotation = (cause: MintCause): boolean => cause !== 'first' && cause !== 'repair'
+
+/** Whether the controller starts this rotation by itself, at a time when nobody may be watching. */
+export const isUnattended = (cause: MintCause): boolean => cause === 'schedule' || cause === 'restore'
 
 export type LoginStep =
   /** Ends the reconciliation and writes this state to the status. */

@@ -90,6 +90,7 @@ const CAUSES: Readonly<Record<MintCause, string>> = {
   schedule: 'a scheduled rotation',
   accounts: 'the accounts have changed',
   repair: 'the Secret had no working password',
+  restore: 'a restore had brought back a retired password',
 }
 
 async function deliver(context: Context, { account, secret, cause }: Step<'deliver'>): Promise<void> {

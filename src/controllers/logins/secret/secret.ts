@@ -41,6 +41,8 @@ export interface Delivery extends PasswordRef {
   readonly tls?: ClientTls | undefined
   /** When a later rotation was abandoned. If set, the schedule counts from this time instead of `at`. */
   readonly abandonedAt?: string | undefined
+  /** The Secret comes from a backup, and the workloads have shown that a later rotation had retired this password. */
+  readonly wasRetired?: boolean | undefined
 }
 
 export const isUnfinished = ({ isRolling, retiring }: Delivery): boolean => isRolling || retiring.length > 0
@@ -84,6 +86,7 @@ const STORED = {
   isRolling: Boolean,
   retiring: [REF],
   abandonedAt: String,
+  wasRetired: Boolean,
   address: String,
   tlsMode: String,
   digest: String,
@@ -227,6 +230,7 @@ export function render(
     isRolling,
     retiring,
     abandonedAt,
+    wasRetired: delivery.wasRetired,
     address,
     tlsMode: tls?.mode,
     digest,

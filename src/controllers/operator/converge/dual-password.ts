@@ -11,6 +11,7 @@ import { SERVERS } from '../../../databases/index.ts'
 import type { OwnershipMarker } from '../../../databases/ownership-marker.ts'
 import type { AccountResult } from '../../../databases/results.ts'
 import type { Finish, Plan, PlanInput, UserStep } from './plan-types.ts'
+import { withRetired } from './retired-passwords.ts'
 
 const MAX_PASSWORDS = 2
 
@@ -161,7 +162,8 @@ export function planDualPasswords(user: DualUser): Plan {
   )
 
   const next = { ...withPasswords(marker, [...held, ...added]), revokeIds: revokeIdsOf(accounts) }
-  const change = findChange(user, desired, next)
+  const removed = held.filter((password) => !kept.includes(password)).map(({ verifier }) => valueId(verifier))
+  const change = findChange(user, desired, withRetired(next, removed))
   const isRecorded = (field: 'passwords' | 'revokeIds') =>
     JSON.stringify(marker[field]) === JSON.stringify(next[field])
   const markerStep =

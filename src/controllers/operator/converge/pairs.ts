@@ -76,6 +76,7 @@ export function toComparison(server: Target, pair: Pair): Comparison {
     levelRole: holder.desired.settingsOf,
     levelSettings: listSourceSettings(holder.desired, holder.found).filter((setting) => !isCustom(setting)),
     passwordId: holder.found.marker?.passwordId,
+    hasClientHost: holder.desired.hasClientHost,
   }
 }
 

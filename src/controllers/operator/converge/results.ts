@@ -12,8 +12,8 @@ import {
 import type { TeamResult, UserResult } from '../../../databases/results.ts'
 import type { ReplicasStatus } from '../../../k8s/crds/account-set.ts'
 import { withPartnersSql } from './pairs.ts'
-import type { Plan } from './plan-types.ts'
 import { findPrivilegeSpecProblem } from './privileges.ts'
+import { reportRetired } from './retired-passwords.ts'
 import {
   AwaitsReplica,
   describeLag,
@@ -38,10 +38,10 @@ import {
 const MAX_ADDRESSES = 5
 
 export function toUserResult(user: SweptUser, facts: ServerFacts, snapshot: SessionSnapshot): UserResult {
-  const { desired, plan } = user
+  const { desired, found, plan } = user
   const leftAlone = plan?.leftAlone === undefined ? [] : [plan.leftAlone]
   const ownWarnings = [...leftAlone, ...(plan?.warnings ?? []), ...findWarnings(facts, user)]
-  const { warnings, unequalUsers } = withPairWarnings(facts, desired, ownWarnings)
+  const { warnings, unequalUsers, exclusiveAccess } = withPairWarnings(facts, desired, ownWarnings)
   // A removed team member's warnings disappear with their Secret, so `leftBehind` reports what remains on the server.
   // Only team members have an `identity`.
   const isLeavingPerson = desired.identity !== undefined && desired.isRemoved
@@ -54,12 +54,15 @@ export function toUserResult(user: SweptUser, facts: ServerFacts, snapshot: Sess
     ...stateOf(user),
     ...(warnings.length > 0 && { warnings }),
     ...(unequalUsers && { unequalUsers }),
+    ...(exclusiveAccess && { exclusiveAccess }),
     ...(blockingCode && { blockingCode }),
     ...(leftBehind && { leftBehind }),
     ...(leftAlone.length > 0 && { isLeftAlone: true }),
     ...(plan?.hasOtherPassword && { hasOtherPassword: true }),
     ...(plan?.hasStalePassword && { hasStalePassword: true }),
-    ...(desired.password.is === 'dual' && { accounts: toAccountResults(desired.password, plan) }),
+    ...(desired.password.is === 'dual'
+      ? { accounts: toAccountResults(desired.password, user) }
+      : reportRetired(desired.password, found?.marker)),
     ...(!facts.canTerminateSessions && { keepsSessions: true }),
     ...(desired.countsSessions && snapshot.isComplete && { sessions: summarize(snapshot, desired) }),
   }
@@ -75,13 +78,21 @@ function withPairWarnings(
   { server, survey, pairs }: ServerFacts,
   { username }: DesiredUser,
   ownWarnings: readonly string[],
-): { readonly warnings: readonly string[]; readonly unequalUsers?: string | undefined } {
+): {
+  readonly warnings: readonly string[]
+  readonly unequalUsers?: string | undefined
+  readonly exclusiveAccess?: string | undefined
+} {
   const pair = pairs.get(username)
   if (pair === undefined) return { warnings: ownWarnings }
   const warnings = ownWarnings.map((warning) => withPartnersSql(warning, pair))
   const inequality = describeInequality(server, pair, survey.differences ?? [])
   if (inequality && username < pair[1].desired.username) warnings.unshift(inequality.warning)
-  return { warnings, unequalUsers: inequality?.summary }
+  return {
+    warnings,
+    unequalUsers: inequality?.summary,
+    exclusiveAccess: inequality?.exclusiveAccess.get(username),
+  }
 }
 
 /** Adds the unchecked replicas to a result. They keep a revocation `Pending`, but only add a warning to a new password. */
@@ -161,11 +172,11 @@ export function toReplicasStatus(facts: ServerFacts): ReplicasStatus | undefined
   return { ...(unlisted > 0 && { unlisted }), ...(unreachable && { unreachable }) }
 }
 
-const toAccountResults = ({ accounts }: DualPassword, plan: Plan | undefined) =>
+const toAccountResults = ({ accounts }: DualPassword, { plan, found }: SweptUser) =>
   new Map(
-    accounts.map(({ credential, secretVersion }) => [
+    accounts.map(({ credential, password, secretVersion }) => [
       credential,
-      { ...plan?.accounts?.get(credential), secretVersion },
+      { ...plan?.accounts?.get(credential), ...reportRetired(password, found?.marker), secretVersion },
     ]),
   )
 

@@ -1,11 +1,12 @@
 /**
  * Reads and updates the list of revocations in the ownership marker. Secrets can be restored from a backup, so only the
- * database knows for certain which passwords have been revoked. A Login's retirements are not listed.
+ * database knows for certain which passwords have been revoked. A Login's retirements are listed separately.
  */
 import { toTimestamp } from '../../../core/text.ts'
 import { type Moment, passwordsOf, type Revocation } from '../../../databases/desired-user.ts'
 import type { OwnershipMarker, RecordedRevocation } from '../../../databases/ownership-marker.ts'
 import type { PlanInput, UserStep } from './plan-types.ts'
+import { withRetired } from './retired-passwords.ts'
 
 /**
  * How many revocations a marker keeps. A user has one or two accounts at a time, and the rest is room for renamed entries.
@@ -52,9 +53,16 @@ const revocationsOf = ({ desired }: Input): readonly Revocation[] =>
 const isRecorded = ({ revocations = [] }: OwnershipMarker, { id }: Revocation): boolean =>
   revocations.some((each) => each.id === id)
 
-/** Adds the newest revocation of each of the user's accounts, unless it is dated and the marker has it or a later one. */
-export const withRevocations = (input: Input, marker: OwnershipMarker): OwnershipMarker =>
-  revocationsOf(input).reduce((next, revocation) => record(next, revocation, input.now), marker)
+/**
+ * Adds the newest revocation of each of the user's accounts, unless it is dated and the marker has it or a later one. If the
+ * revocation removes the password of a Login, that is recorded as retired.
+ */
+export function withRevocations(input: Input, marker: OwnershipMarker): OwnershipMarker {
+  const { desired, now } = input
+  const isRetiring = desired.rotates !== undefined && desired.password.is === 'revoked'
+  const start = withRetired(marker, isRetiring && marker.passwordId ? [marker.passwordId] : [])
+  return revocationsOf(input).reduce((next, revocation) => record(next, revocation, now), start)
+}
 
 /**
  * Adds one revocation to the marker. An *undated* one has no entry in the Secret's history, as for a removed account. It is

@@ -1,6 +1,6 @@
 /**
  * Builds the warning about an entry whose two users differ, for example in their privileges or settings. A difference
- * never blocks a password, because the application may not depend on it.
+ * never keeps the operator from applying a password. The Login controller decides whether a rotation may start.
  */
 
 import { shortList } from '../../../core/lists.ts'
@@ -17,6 +17,8 @@ export interface Inequality {
   readonly warning: string
   /** The text for a condition of a Login. It equals `warning` if that fits, and otherwise omits the remedy. */
   readonly summary: string
+  /** By username: the access that only this user has (see `Difference.isAccess`), as a short list. */
+  readonly exclusiveAccess: ReadonlyMap<string, string>
 }
 
 /** The warning and the summary stay below the size limits of their status fields, where the SQL would be truncated. */
@@ -44,9 +46,14 @@ export function describeInequality(
 
   const finding = describeFinding([first, second], differences)
   const warning = withRemedy(server, finding, differences)
-  if (utf8(warning).length <= MAX_SUMMARY_BYTES) return { warning, summary: warning }
+  const exclusiveAccess = listByHolder(differences.filter(({ isAccess }) => isAccess))
+  if (utf8(warning).length <= MAX_SUMMARY_BYTES) return { warning, summary: warning, exclusiveAccess }
   const ending = ' The status of the AccountSet has the remedy.'
-  return { warning, summary: `${cutBytes(finding, MAX_SUMMARY_BYTES - ending.length)}${ending}` }
+  return {
+    warning,
+    summary: `${cutBytes(finding, MAX_SUMMARY_BYTES - ending.length)}${ending}`,
+    exclusiveAccess,
+  }
 }
 
 function listDifferences(server: Target, pair: Pair, onServer: readonly Difference[]): readonly Difference[] {
@@ -54,6 +61,7 @@ function listDifferences(server: Target, pair: Pair, onServer: readonly Differen
   const dropped = findExtraPrivileges(server, pair).dropped.map((privilege) => ({
     holder,
     what: describePrivilege(privilege),
+    isAccess: true,
     statements: [],
     manualStep: 'The operator revokes what the entry no longer lists, so add that to the entry again.',
   }))
@@ -88,7 +96,8 @@ function compareSettings({ engine }: Target, [holder, other]: Pair): readonly Di
     .map((setting) => {
       const { name, database } = setting
       const place = database === undefined ? '' : ` in the database ${JSON.stringify(database)}`
-      const found = { holder: holder.desired.username, what: `its value of the setting ${name}${place}` }
+      const what = `its value of the setting ${name}${place}`
+      const found = { holder: holder.desired.username, what, isAccess: false }
       // If each user has a value of its own, only a person can choose.
       const isContested = ofOther.some((each) => each.name === name && each.database === database)
       return isContested || isCustom(setting)
@@ -101,18 +110,23 @@ function compareSettings({ engine }: Target, [holder, other]: Pair): readonly Di
     })
 }
 
+/** Names the first few differences of each holder. Access comes first, because it blocks a rotation. */
+function listByHolder(differences: readonly Difference[]): ReadonlyMap<string, string> {
+  const shorten = ({ what }: Difference) =>
+    utf8(what).length > MAX_NAME_BYTES ? `${cutBytes(what, MAX_NAME_BYTES)}…` : what
+  const toList = (own: readonly Difference[]) => {
+    const sorted = own.toSorted((a, b) => Number(b.isAccess) - Number(a.isAccess))
+    return shortList(sorted.map(shorten), NAMED_DIFFERENCES, '; ')
+  }
+  const byHolder = Map.groupBy(differences, ({ holder }) => holder)
+  return new Map([...byHolder].map(([holder, own]) => [holder, toList(own)]))
+}
+
 function describeFinding(pair: Pair, differences: readonly Difference[]): string {
   const names = pair.map(({ desired }) => JSON.stringify(desired.username)).join(' and ')
-  const shorten = (text: string) =>
-    utf8(text).length > MAX_NAME_BYTES ? `${cutBytes(text, MAX_NAME_BYTES)}…` : text
-  const ofHolders = [...Map.groupBy(differences, ({ holder }) => holder)].map(([holder, own]) => {
-    const list = shortList(
-      own.map(({ what }) => shorten(what)),
-      NAMED_DIFFERENCES,
-      '; ',
-    )
-    return `Only ${JSON.stringify(holder)} has ${list}.`
-  })
+  const ofHolders = [...listByHolder(differences)].map(
+    ([holder, list]) => `Only ${JSON.stringify(holder)} has ${list}.`,
+  )
   return [
     `The users ${names} are unequal, so the application can fail, now or after a rotation.`,
     ...ofHolders,

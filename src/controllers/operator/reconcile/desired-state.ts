@@ -121,9 +121,12 @@ function findAppliedVersion(
   return isApplied ? { appliedVersion: rows.map((row) => row?.secretVersion).join() } : {}
 }
 
-function findPartner({ metadata }: AccountSet, { account, username }: Listed): Pick<DesiredUser, 'partner'> {
+function findPartner(
+  { metadata, spec }: AccountSet,
+  { account, username }: Listed,
+): Pick<DesiredUser, 'partner' | 'hasClientHost'> {
   const other = listCredentials(metadata.name, account).find((each) => each.username !== username)
-  return other ? { partner: other.username } : {}
+  return other ? { partner: other.username, ...(spec.server.clientHost && { hasClientHost: true }) } : {}
 }
 
 const rotationOf = (account: AccountSpec): DesiredUser['rotates'] =>

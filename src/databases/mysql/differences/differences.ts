@@ -84,6 +84,7 @@ function includes(server: Naming, wide: Grant, narrow: Grant): boolean {
 const toRoleDifference = ({ holder, other }: Comparison, role: string): Difference => ({
   holder,
   what: `the role ${identifier(role)}`,
+  isAccess: true,
   statements: [
     `GRANT ${accountOf(role)} TO ${accountOf(other)}`,
     `ALTER USER ${accountOf(other)} DEFAULT ROLE ALL`,
@@ -103,13 +104,13 @@ function toDifference(
   if (first.level === 'ROLE') {
     const role = identifier(first.object)
     const statements = [`GRANT ${role} TO ${account}`, `SET DEFAULT ROLE ${role} FOR ${account}`]
-    return [{ holder, what: `the default role ${role}`, statements }]
+    return [{ holder, what: `the default role ${role}`, isAccess: true, statements }]
   }
   const privileges = listPrivileges(grants)
   const target = targetOf(first)
   const statements = [`GRANT ${privileges} ON ${target} TO ${account}`]
   const manualStep = isOnOneDatabase(server, first) ? LIST_GRANT : undefined
-  return [{ holder, what: `${privileges} on ${target}`, statements, manualStep }]
+  return [{ holder, what: `${privileges} on ${target}`, isAccess: !first.isOwn, statements, manualStep }]
 }
 
 /** The manual step for a grant on one database. `planGrants` warns about such a grant unless the entry covers it. */

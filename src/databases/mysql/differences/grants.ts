@@ -11,6 +11,7 @@ export interface GrantRow {
   readonly grantColumn: string
   /** A comma-separated list. */
   readonly grantPrivileges: string
+  readonly grantIsOwn?: number
 }
 
 /** One privilege. The names that do not apply to its level are empty. */
@@ -24,6 +25,8 @@ export interface Grant {
   readonly object: string
   readonly column: string
   readonly privilege: string
+  /** The server has granted it automatically, because the grantee created the routine. */
+  readonly isOwn?: true
 }
 
 type RoutineType = 'FUNCTION' | 'PROCEDURE' | 'PACKAGE' | 'PACKAGE BODY'
@@ -49,13 +52,16 @@ const listOf = (columns: Readonly<Record<string, string>>): string => {
   return `CONCAT_WS(',', ${names.join(', ')})`
 }
 
+/** `Grantor` has the form USER@HOST. */
+const IS_OWN_GRANT = `LOCATE(CONCAT(${bytes('User')}, '@'), ${bytes('Grantor')}) = 1`
+
 // biome-ignore format: a table
 const SOURCES: readonly GrantSource[] = [
   { table: 'mysql.user', level: "'GLOBAL'", privileges: listOf(GLOBAL_COLUMNS) },
   { table: 'mysql.db', level: "'DATABASE'", database: 'Db', privileges: listOf(COLUMNS) },
   { table: 'mysql.tables_priv', level: "'TABLE'", database: 'Db', object: 'Table_name', privileges: 'Table_priv' },
   { table: 'mysql.columns_priv', level: "'COLUMN'", database: 'Db', object: 'Table_name', column: 'Column_name', privileges: 'Column_priv' },
-  { table: 'mysql.procs_priv', level: 'Routine_type', database: 'Db', object: 'Routine_name', privileges: 'Proc_priv' },
+  { table: 'mysql.procs_priv', level: 'Routine_type', database: 'Db', object: 'Routine_name', privileges: 'Proc_priv', isOwn: IS_OWN_GRANT },
 ]
 
 /** Converts an expression to one common collation, because a UNION would reject the different ones of the system tables. */
@@ -71,10 +77,10 @@ function hostCondition(kind: GranteeKind, table: string): string {
 
 const select = (
   kind: GranteeKind,
-  { table, level, database, object, column, privileges }: GrantSource,
+  { table, level, database, object, column, privileges, isOwn = 'FALSE' }: GrantSource,
 ): string => `
   SELECT ${text('User')} AS grantee, ${text(level)} AS grantLevel, ${text(database)} AS grantDatabase,
-    ${text(object)} AS grantObject, ${text(column)} AS grantColumn, ${text(privileges)} AS grantPrivileges
+    ${text(object)} AS grantObject, ${text(column)} AS grantColumn, ${text(privileges)} AS grantPrivileges, ${isOwn} AS grantIsOwn
   FROM ${table} WHERE ${hostCondition(kind, table)} AND User IN (?) AND LENGTH(${privileges}) > 0`
 
 /** A query for `GrantRow`s. */
@@ -100,12 +106,13 @@ const isGrantRow = (row: Partial<GrantRow>): row is GrantRow => typeof row.grant
 export function readGrants(rows: readonly Partial<GrantRow>[]): readonly Grant[] {
   const grants = rows.filter(isGrantRow).flatMap(({ grantee, ...row }): readonly Grant[] => {
     const { grantLevel: level, grantDatabase: database, grantObject: object, grantColumn: column } = row
+    const own = Number(row.grantIsOwn) ? ({ isOwn: true } as const) : {}
     return row.grantPrivileges
       .toUpperCase()
       .replace('DELETE VERSIONING ROWS', 'DELETE HISTORY')
       .split(',')
       .filter((privilege) => privilege !== 'GRANT')
-      .map((privilege) => ({ grantee, level, database, object, column, privilege }))
+      .map((privilege) => ({ grantee, level, database, object, column, privilege, ...own }))
   })
   const byText = new Map(grants.map((grant) => [JSON.stringify(grant), grant]))
   return [...byText.keys()].sort().flatMap((key) => byText.get(key) ?? [])

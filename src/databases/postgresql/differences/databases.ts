@@ -32,18 +32,35 @@ export interface DatabaseRow {
   readonly adminMayConnect: boolean
 }
 
+/** A condition on a row of `held`: it is a grant or a policy, on an object that the other user has nothing to do with. */
+const IS_UNSHARED = `deptype <> 'o' AND (dbid, classid, objid, objsubid, other_id) NOT IN (
+  SELECT dbid, classid, objid, objsubid, refobjid FROM held)`
+
 /** A query for `DatabaseRow`s. It requires the WITH clause of `comparisonsIn`. */
 export const DATABASES = `
   SELECT datname AS database, datname = current_database() AS "isCurrent", holder,
     count(*) || '/' || sum(objid::bigint + objsubid + ascii(deptype::text)) AS fingerprint,
-    count(*) FILTER (WHERE deptype <> 'o' AND (dbid, classid, objid, objsubid, other_id) NOT IN (
-      SELECT dbid, classid, objid, objsubid, refobjid FROM held)) AS unshared,
+    count(*) FILTER (WHERE ${IS_UNSHARED}) AS unshared,
     bool_and(datallowconn AND has_database_privilege(d.oid, 'CONNECT')) AS "adminMayConnect"
   FROM compared JOIN held ON refobjid = holder_id JOIN pg_database d ON d.oid = dbid OR (dbid = 0 AND datname = current_database())
   WHERE dbid = 0 OR NOT acts_as_role OR ${IS_STRANDED_LARGE_OBJECT} GROUP BY datname, holder ORDER BY datname, holder`
 
 const IN_CURRENT_DATABASE = `WITH ${comparisonsIn('$1')} ${HERE_AND_SHARED}`
 const IN_OTHER_DATABASE = `WITH ${comparisonsIn('$1')} ${HERE}`
+
+const ownedByUsers = (condition: string): string => `EXISTS (
+  SELECT FROM pg_shdepend o WHERE o.dbid = held.dbid AND o.deptype = 'o' AND ${condition}
+    AND o.refclassid = 'pg_authid'::regclass AND o.refobjid = ANY(role_ids || holder_id || other_id))`
+
+/**
+ * Finds the users that have access (`isAccess`) in the database $2, from the outside. pg_shdepend does not lead from a policy
+ * to its table, so a policy counts only if the users and their roles own no table there.
+ */
+const WITH_ACCESS = `
+  WITH ${comparisonsIn('$1')} SELECT DISTINCT holder FROM compared JOIN held ON refobjid = holder_id
+  WHERE dbid = (SELECT oid FROM pg_database WHERE datname = $2) AND NOT acts_as_role AND ${IS_UNSHARED}
+    AND NOT CASE deptype WHEN 'r' THEN ${ownedByUsers("o.classid = 'pg_class'::regclass")}
+      ELSE ${ownedByUsers('o.classid = held.classid AND o.objid = held.objid')} END`
 
 /** The maximum number of other databases to visit. Each needs its own connection, which delays the status. */
 const MAX_CONNECTIONS = 5
@@ -57,14 +74,11 @@ type Objects = readonly ObjectRow[] | undefined
  * the same object changes neither, and is found by the next connection.
  */
 export function createDatabaseComparer(query: Query, adminUser: AdminUser, queryIn: QueryIn) {
-  const known = new Map<string, { readonly key: string; readonly objects: Objects }>()
+  const known = new Map<string, { readonly key: string; readonly differences: readonly Difference[] }>()
 
-  /**
-   * Reads the current database. A rejection yields no rows, because a warning must not keep a revocation from being
-   * reported.
-   */
-  const visitCurrent = (parameter: string): Promise<Objects> =>
-    query<ObjectRow>(IN_CURRENT_DATABASE, [parameter]).catch((error: unknown) => {
+  /** A rejection yields no rows, because a warning must not keep a revocation from being reported. */
+  const tryQuery = <Row>(sql: string, values: readonly unknown[]): Promise<readonly Row[]> =>
+    query<Row>(sql, values).catch((error: unknown) => {
       if (error instanceof Rejection) return []
       throw error
     })
@@ -82,23 +96,25 @@ export function createDatabaseComparer(query: Query, adminUser: AdminUser, query
     }
   }
 
-  async function readObjects(
+  async function compareIn(
     database: string,
     rows: readonly DatabaseRow[],
-    all: readonly Comparison[],
-  ): Promise<Objects> {
-    const comparisons = all.filter(({ holder, other }) =>
-      rows.some((row) => [holder, other].includes(row.holder)),
-    )
-    const key = JSON.stringify([rows, comparisons])
-    if (known.get(database)?.key !== key) {
-      const parameter = toParameter(comparisons)
-      const objects = await (rows.some((row) => row.isCurrent)
-        ? visitCurrent(parameter)
-        : visitOther(database, parameter))
-      known.set(database, { key, objects })
-    }
-    return known.get(database)?.objects
+    comparisons: readonly Comparison[],
+    mayConnect: boolean,
+  ): Promise<readonly Difference[]> {
+    const parameter = toParameter(comparisons)
+    const objects = rows.some((row) => row.isCurrent)
+      ? await tryQuery<ObjectRow>(IN_CURRENT_DATABASE, [parameter])
+      : mayConnect && (await visitOther(database, parameter))
+    if (objects) return toObjectDifferences(adminUser, objects, comparisons, database)
+
+    const unequal = rows.filter(({ unshared }) => unshared > 0)
+    if (unequal.length === 0) return []
+    const withAccess = await tryQuery<Pick<DatabaseRow, 'holder'>>(WITH_ACCESS, [parameter, database])
+    return unequal.map((row) => ({
+      ...describeUnvisited(row, comparisons),
+      isAccess: withAccess.some(({ holder }) => holder === row.holder),
+    }))
   }
 
   return async (all: readonly DatabaseRow[], comparisons: readonly Comparison[]) => {
@@ -109,10 +125,14 @@ export function createDatabaseComparer(query: Query, adminUser: AdminUser, query
     const toConnect = [...open].slice(0, MAX_CONNECTIONS)
     const differences: Difference[] = []
     for (const [database, rows] of byDatabase) {
-      const mayVisit = rows.some((row) => row.isCurrent) || toConnect.includes(database)
-      const objects = mayVisit ? await readObjects(database, rows, comparisons) : undefined
-      if (objects) differences.push(...toObjectDifferences(adminUser, objects, comparisons, database))
-      else differences.push(...rows.flatMap((row) => describeUnvisited(row, comparisons)))
+      const concerned = comparisons.filter(({ holder, other }) =>
+        rows.some((row) => [holder, other].includes(row.holder)),
+      )
+      const mayConnect = toConnect.includes(database)
+      const key = JSON.stringify([rows, concerned, mayConnect])
+      if (known.get(database)?.key !== key)
+        known.set(database, { key, differences: await compareIn(database, rows, concerned, mayConnect) })
+      differences.push(...(known.get(database)?.differences ?? []))
     }
     return differences
   }
@@ -125,8 +145,7 @@ export function createDatabaseComparer(query: Query, adminUser: AdminUser, query
 function describeUnvisited(
   { database, holder, unshared }: DatabaseRow,
   comparisons: readonly Comparison[],
-): readonly Difference[] {
-  if (unshared === 0) return []
+): Omit<Difference, 'isAccess'> {
   const what = `a grant or a policy on ${countOf(unshared, 'object')} in the database ${identifier(database)}`
-  return [{ holder, what, database, statements: [toCopyScript(holder, comparisons)] }]
+  return { holder, what, database, statements: [toCopyScript(holder, comparisons)] }
 }

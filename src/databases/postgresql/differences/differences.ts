@@ -14,6 +14,8 @@ export interface ComparedRow {
   readonly attributes: readonly AttributeRow[]
   readonly databases: readonly DatabaseRow[]
   readonly rules: readonly Rule[]
+  /** The address from which the operator is connected. Null for a Unix socket. */
+  readonly adminAddress: string | null
 }
 
 const asList = (query: string): string => `(SELECT coalesce(json_agg(listed), '[]') FROM (${query}) listed)`
@@ -22,7 +24,7 @@ const asList = (query: string): string => `(SELECT coalesce(json_agg(listed), '[
 export const comparedRow = (parameter: string, readsRules: boolean): string => `(
   WITH ${comparisonsIn(parameter)}
   SELECT json_build_object('attributes', ${asList(ATTRIBUTES)}, 'databases', ${asList(DATABASES)},
-    'rules', ${readsRules ? asList(RULES) : "'[]'::json"}))`
+    'rules', ${readsRules ? asList(RULES) : "'[]'::json"}, 'adminAddress', host(inet_client_addr())))`
 
 /**
  * Creates the function that turns a `ComparedRow` into differences. Create one for each connection, because it has a

@@ -1,4 +1,4 @@
-/** Finds the rules in pg_hba.conf that treat the two users of an entry differently, if the admin user may read them. */
+/** Checks the rules in pg_hba.conf for the two users of an entry, if the admin user may read them. */
 import { BlockList, isIP } from 'node:net'
 import type { Comparison, Difference } from '../../comparison.ts'
 import { identifier } from '../client.ts'
@@ -34,18 +34,68 @@ export const RULES = `
  * must be in file order.
  */
 export function compareRules(rules: readonly Rule[], { holder, other }: Comparison): readonly Difference[] {
-  const decidingRule = (username: string, connections: Rule) =>
-    rules.find((rule) => rule.users.includes(username) && includes(rule, connections))
-  const takesEffect = (rule: Rule) =>
-    outcomeOf(decidingRule(holder, rule)) !== outcomeOf(decidingRule(other, rule))
-  return rules
-    .filter((rule) => rule.users.includes(holder) && !rule.users.includes(other) && takesEffect(rule))
-    .map(({ line }) => ({
-      holder,
-      what: `the rule in line ${line} of pg_hba.conf`,
-      statements: [],
-      manualStep: `Add ${identifier(other)} to line ${line} of pg_hba.conf, and reload the server.`,
-    }))
+  const ofHolder = rules.filter(({ users }) => users.includes(holder) && !users.includes(other))
+  const ofOther = rules.filter(({ users }) => users.includes(other))
+  return ofHolder.flatMap((rule): readonly Difference[] => {
+    const own = outcomeOf(rule)
+    // The rules of the other user may admit only a part of the connections that this one matches.
+    const others = [rule, ...ofOther.map((each) => narrowBy(each, rule))]
+      .filter((connections) => decidingRule(holder, connections, rules) === rule)
+      .map((connections) => outcomeOf(decidingRule(other, connections, rules)))
+      .find((outcome) => outcome !== own)
+    if (others === undefined) return []
+    const line = `line ${rule.line} of pg_hba.conf`
+    const shared = { isAccess: true, statements: [] }
+    // A rule that keeps its user out gives the access to the partner.
+    if (own === 'reject' || others === 'password') {
+      const what = `the access that ${line} denies to ${identifier(holder)}`
+      const manualStep = `Remove ${identifier(holder)} from ${line}, and reload the server.`
+      return [{ ...shared, holder: other, what, manualStep }]
+    }
+    const manualStep = `Add ${identifier(other)} to ${line}, and reload the server.`
+    return [{ ...shared, holder, what: `the rule in ${line}`, manualStep }]
+  })
+}
+
+const decidingRule = (username: string, connections: Rule, rules: readonly Rule[]): Rule | undefined =>
+  rules.find((rule) => rule.users.includes(username) && includes(rule, connections))
+
+/** The connections of `rule`, with the type, the databases and the address of `other` where those are narrower. */
+function narrowBy(other: Rule, rule: Rule): Rule {
+  const { type, databases, address, netmask } = other
+  const parts = [{ type }, { databases }, { address, netmask }]
+  return Object.assign({ ...rule }, ...parts.filter((part) => includes(rule, { ...rule, ...part })))
+}
+
+/**
+ * Whether the rules leave neither user a way to log in to `database` with a password. Almost every server admits its own
+ * machine, so such a rule counts only if the clients may be there: behind a `clientHost`, or like the operator.
+ */
+export function admitsNeither(
+  { rules, adminAddress }: { readonly rules: readonly Rule[]; readonly adminAddress: string | null },
+  { holder, other, hasClientHost }: Comparison,
+  database: string | undefined,
+): boolean {
+  const mayBeLocal = hasClientHost || isLocal(adminAddress)
+  const isAdmitted = (username: string) =>
+    rules
+      .filter(({ users, address }) => users.includes(username) && (mayBeLocal || !isLocal(address)))
+      .flatMap((rule) => narrowTo(database, rule))
+      .some((rule) => outcomeOf(decidingRule(username, rule, rules)) === 'password')
+  // Every server has a rule for the admin user, so no rules mean that they could not be read.
+  return rules.length > 0 && !isAdmitted(holder) && !isAdmitted(other)
+}
+
+const isLocal = (address: string | null): boolean =>
+  address === null || /^(127\.|::1$|localhost$|samehost$)/.test(address)
+
+/** The rule's connections to this database, one rule for each name. A keyword or a pattern is assumed to match. */
+function narrowTo(database: string | undefined, rule: Rule): readonly Rule[] {
+  const mayMatch = (name: string) =>
+    name === (database ?? name) || /^(\/|(all|sameuser|samerole|samegroup)$)/.test(name)
+  return rule.databases
+    .filter((name) => name !== 'replication' && mayMatch(name))
+    .map((name) => ({ ...rule, databases: [name === 'all' ? (database ?? name) : name] }))
 }
 
 /** The authentication methods with which a minted password works. */

@@ -13,6 +13,8 @@ export interface ObjectRow {
   /** The statement that gives the partner the same. Null for ownership: see `ownership.ts`. */
   readonly statement: string | null
   readonly isOwnership: boolean
+  /** See `Difference`. */
+  readonly isAccess: boolean
   /** For ownership: an existing role of both users that can take over any of their objects. */
   readonly commonOwner: string | null
   /** The catalog that has the object, such as `pg_class`. */
@@ -106,15 +108,20 @@ const reachesOther = (role: string): string =>
 
 const isOther = (role: string): string => `${role} = other_id`
 
+/** A condition on a role's oid: no session of either user can act as that role. */
+const isForeign = (role: string): string =>
+  `NOT (pg_has_role(holder_id, ${role}, 'MEMBER') OR pg_has_role(other_id, ${role}, 'MEMBER'))`
+
 /**
  * A query for the holder's privileges that the other user lacks. `isEnough` tests whether a grant to a role covers the
  * other user. If the users act as a role, only CONNECT counts, because the server checks everything else against that
  * role.
  */
 const grants = (isEnough: (role: string) => string): string => `
-  SELECT privileges || ' on the ' || description AS what, before_privileges || listed || ' TO ' || quote_ident(other) AS statement, NULL::name
+  SELECT privileges || ' on the ' || description AS what, before_privileges || listed || ' TO ' || quote_ident(other) AS statement, NULL::name, is_access
   FROM (${GRANTABLE}) object (acl, including, before_privileges, after_privileges), LATERAL (
-    SELECT string_agg(DISTINCT privilege_type, ', ') AS privileges FROM aclexplode(acl) own
+    SELECT string_agg(DISTINCT privilege_type, ', ') AS privileges, bool_or(${isForeign('own.grantor')}) AS is_access
+    FROM aclexplode(acl) own
     WHERE grantee = holder_id AND (NOT acts_as_role OR privilege_type = 'CONNECT')
       AND NOT EXISTS (SELECT FROM aclexplode(including) g WHERE g.privilege_type = own.privilege_type AND ${isEnough('g.grantee')})
   ) lacking, LATERAL (
@@ -125,7 +132,8 @@ const grants = (isEnough: (role: string) => string): string => `
 
 const policies = (isEnough: (role: string) => string): string => `
   SELECT 'the ' || description, format('ALTER POLICY %I ON %s TO %s', polname, polrelid::regclass,
-    array_to_string((polroles || other_id)::regrole[], ', ')), NULL::name
+    array_to_string((polroles || other_id)::regrole[], ', ')), NULL::name,
+    (SELECT ${isForeign('relowner')} FROM pg_class WHERE oid = polrelid)
   FROM pg_policy WHERE deptype = 'r' AND oid = objid AND NOT acts_as_role
     AND NOT EXISTS (SELECT FROM unnest(polroles) listed WHERE ${isEnough('listed')})`
 
@@ -145,7 +153,7 @@ const OWNERSHIP = `
     (SELECT pg_get_userbyid(datdba) FROM pg_database WHERE oid = dbid AND datdba <> other_id
       AND pg_has_role(holder_id, datdba, 'USAGE') AND ${reachesOther('datdba')}),
     (SELECT rolname FROM pg_roles r WHERE rolname = shared_role
-      AND pg_has_role(holder_id, r.oid, 'USAGE') AND pg_has_role(other_id, r.oid, 'USAGE')))
+      AND pg_has_role(holder_id, r.oid, 'USAGE') AND pg_has_role(other_id, r.oid, 'USAGE'))), false
   WHERE deptype = 'o' AND (NOT acts_as_role OR ${IS_STRANDED_LARGE_OBJECT}) AND classid <> 'pg_default_acl'::regclass
     AND NOT starts_with(coalesce(schema, ''), 'pg_temp')`
 
@@ -162,7 +170,7 @@ const objectRows = (databases: string, parts: readonly string[], limit: number |
   SELECT holder, own.* FROM compared, LATERAL (
     SELECT found.*, deptype = 'o' AS "isOwnership", dbid = 0 AS "isShared", classid::regclass::text AS catalog
     FROM held, pg_identify_object(classid, objid, objsubid), pg_describe_object(classid, objid, objsubid) description,
-      LATERAL (${parts.join(' UNION ALL ')}) found (what, statement, "commonOwner")
+      LATERAL (${parts.join(' UNION ALL ')}) found (what, statement, "commonOwner", "isAccess")
     WHERE refobjid = holder_id AND dbid IN (${databases}) AND identity IS NOT NULL AND what IS NOT NULL LIMIT ${limit}) own`
 
 const ALL_PARTS = [grants(reachesOther), policies(reachesOther), OWNERSHIP]

@@ -75,7 +75,7 @@ export function toObjectDifferences(
     const owned = rows.filter((row) => row.isOwnership && [holder, other].includes(row.holder))
     const own = rows.filter((row) => row.holder === holder).toSorted((a, b) => (a.what < b.what ? -1 : 1))
     return own.map((row) => {
-      const { what, statement, isShared } = row
+      const { what, statement, isShared, isAccess } = row
       const place = isShared
         ? { what }
         : { what: `${what} in the database ${identifier(database)}`, database }
@@ -83,7 +83,7 @@ export function toObjectDifferences(
         statement === null
           ? adviseOnOwnership(adminUser, comparison, row, owned)
           : { statements: [statement], manualStep: adviseOnGrant(comparison, row) }
-      return { holder, ...place, ...remedy, statements: remedy.statements.map(toAscii) }
+      return { holder, isAccess, ...place, ...remedy, statements: remedy.statements.map(toAscii) }
     })
   })
 }
@@ -106,7 +106,7 @@ export const ATTRIBUTES = `
   WHERE differs AND (NOT acts_as_role OR attribute = 'REPLICATION') ORDER BY 1, 3`
 
 export function toAttributeDifference({ holder, other, attribute }: AttributeRow): Difference {
-  const found = { holder, what: `the attribute ${attribute}` }
+  const found = { holder, what: `the attribute ${attribute}`, isAccess: true }
   if (attribute !== 'REPLICATION')
     return { ...found, statements: [`ALTER ROLE ${identifier(other)} ${attribute}`] }
   // Before version 16, only a superuser can lock such a user.
@@ -123,6 +123,7 @@ export const toRoleDifferences = ({ holder, other, extraPrivileges }: Comparison
   rolesAmong(extraPrivileges).map((role) => ({
     holder,
     what: `the role ${identifier(role)}`,
+    isAccess: true,
     statements: [toAscii(`GRANT ${identifier(role)} TO ${identifier(other)}`)],
     manualStep: `Also add ${JSON.stringify(role)} to memberOf in the entry.`,
   }))

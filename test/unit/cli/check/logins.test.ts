@@ -253,7 +253,7 @@ test.each<Row>([
   ],
   ['run ALTER ROLE "a" SET role = OWNER; ALTER ROLE "b"', withData({ URL: URL_WITHOUT_ROLE }), ...pair()],
   ['deployment/web keeps the old password', ONE_WITHOUT_RESTART, workload(env('password'))],
-  ["has Reflector's annotation", login({ secret: mirror('true'), rotation: { schedule: '@daily' } })],
+  ["has Reflector's annotation", login({ secret: mirror('true') })],
   ["has Reflector's annotation", login(), secret({ uid: '1', ...mirror('true') })],
   ['deployment/web belongs to keycloak/sso', SCHEDULED, workload(ENV_FROM, ownedBy('Keycloak'))],
   ['deployment/web keeps the old password', NO_RESTART, workload(ENV_FROM, reloader('false'))],
@@ -268,6 +268,12 @@ test.each<Row>([
   const { code, stdout } = await checkAll(...objects)
   expect(code).toBe(0)
   expect(stdout.match(/Login "orders": warning: .*/g)).toEqual([expect.stringContaining(message)])
+})
+
+test('it fails for a schedule that a mirrored Secret would block', async () => {
+  const result = await checkAll(login({ secret: mirror('true'), rotation: { schedule: '@daily' } }))
+  expect(result.code).toBe(1)
+  expect(JSON.stringify(result)).toMatch(/has Reflector's annotation.*mintonce rotate/)
 })
 
 test.each<Row>([

@@ -30,6 +30,17 @@ test("reports the Login's condition if it does not see the AccountSet", async ()
   expect(await findReports()).toEqual([expect.stringMatching(/^warning logins .*UnequalUsers/)])
 })
 
+test('a schedule that unequal users will block is an error, although the AccountSet reports them too', async () => {
+  const cluster = createCluster('apiserver')
+  const { metadata, spec, status } = login(cluster)
+  spec.rotation = { schedule: '@monthly' }
+  const condition = { type: 'Rotatable', status: 'False', reason: 'UnequalUsers', message: 'only web-a' }
+  status.conditions.push({ ...condition, observedGeneration: metadata.generation })
+  const users = [{ credential: 'orders.web-a', state: 'Applied', unequalUsers: SUMMARY }]
+  addAccountSet(cluster, spec.credentials.namespace ?? metadata.namespace, { users })
+  expect(await complaints(cluster)).toContainEqual(expect.stringMatching(/^error logins .*only web-a/))
+})
+
 test('does not print a part of a long script', async () => {
   const reports = await findReports(`${SUMMARY} Run: ${'GRANT x; '.repeat(300)}`)
   expect(reports).toEqual([expect.not.stringContaining('GRANT')])

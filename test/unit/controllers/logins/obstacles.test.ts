@@ -63,7 +63,7 @@ const RUNNING = consumer('Pod', TAKES_ALL, {
 
 const REFLECTOR = 'reflector.v1.k8s.emberstack.com/reflection-allowed'
 const REPLICATOR = 'replicator.v1.mittwald.de/'
-const MIRRORED = 'MirroredSecret warns'
+const MIRRORED = 'MirroredSecret blocks'
 const annotated = (annotations: Record<string, string>) => ({
   ...deployment(TAKES_ALL),
   spec: { secret: { annotations } },

@@ -1,4 +1,4 @@
-/** The operator's report of unequal users reaches the condition Rotatable, and never blocks a rotation. */
+/** The operator's report of unequal users reaches the condition Rotatable, and by itself blocks no rotation. */
 import { expect, test } from 'vitest'
 import { findCondition } from '../../../../src/k8s/crds/login.ts'
 import { SimulatedController } from './simulation/controller.ts'

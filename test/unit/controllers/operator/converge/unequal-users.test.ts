@@ -26,6 +26,7 @@ const compare = (a: Partial<FoundUser>, b: Partial<FoundUser>, differences: read
 const grantOn = (table: string, database = 'shop'): Difference => ({
   holder: 'a',
   what: `SELECT on ${table}`,
+  isAccess: true,
   statements: [`GRANT SELECT ON ${table} TO b`],
   database,
 })
@@ -46,6 +47,14 @@ test('only an entry with two users has a partner to compare', async () => {
 
 test("ignores another entry's differences", () => {
   expect(compare({}, {}, [{ ...grantOn('t'), holder: 'c' }])).toBeUndefined()
+})
+
+test('reports access only for its holder, and names it before what a session could have created', () => {
+  const owned = ['t1', 't2', 't3'].map((table) => ({ ...grantOn(table), isAccess: false }))
+  const settings = [{ name: 'work_mem', value: '5MB' }]
+  const { summary, exclusiveAccess } = compare({}, { settings }, [...owned, grantOn('prices')]) ?? {}
+  expect(exclusiveAccess).toEqual(new Map([['a', 'SELECT on prices']]))
+  expect(summary).toContain('Only "a" has SELECT on prices;')
 })
 
 test('prints one script for each database, and creates a role only once', () => {
