@@ -194,8 +194,8 @@ spec:
           annotations:
             summary: "Something keeps changing the users of AccountSet {{ $labels.namespace }}/{{ $labels.accountset }}."
             description: >-
-              A revoked password may work between repairs. The likely cause is a second writer, such as an operator in
-              another cluster or a chart's init job. See status.repairs in
+              A revoked password may work between repairs. The likely cause is a second writer, such as a chart's
+              init job. See status.repairs in
               `kubectl describe accountset -n {{ $labels.namespace }} {{ $labels.accountset }}`, then run `mintonce doctor`.
               See docs/reference/database-users.md#repeated-repairs and docs/operations/troubleshooting.md.
         # The delay allows for a Login that is moving to a renamed entry.

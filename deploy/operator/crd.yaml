@@ -244,8 +244,9 @@ spec:
                         pattern: *hostAndPort
                     clusterName:
                       description: >-
-                        A name for this Kubernetes cluster. If several clusters share a server, give each one a unique name to
-                        prevent them from taking over each other's users. This field is immutable.
+                        A name for this Kubernetes cluster, for clusters that share a server on purpose. With a unique name, each copy
+                        of the AccountSet has its own users. Otherwise, only one cluster manages them. This field is immutable. See
+                        docs/installation/blue-green-cluster-upgrades.md.
                       type: string
                       maxLength: 63
                       pattern: &label ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
@@ -894,6 +895,31 @@ spec:
                     The master user of a managed service is not a superuser. Absent until the operator has been able to use the server, and
                     unchanged while it cannot. See docs/databases/admin-user.md.
                   type: boolean
+                cluster:
+                  description: >-
+                    Whether this cluster holds the users. Absent until the operator has read their ownership markers and the namespace
+                    `kube-system`. See docs/reference/the-holding-cluster.md.
+                  type: object
+                  required: [id]
+                  properties:
+                    id:
+                      description: The ID of this cluster, which is the UID of the namespace `kube-system`.
+                      type: string
+                    heldAt:
+                      description: >-
+                        The host and port at which this cluster has last held the users. If the markers there stop listing this cluster, as
+                        after a restore of the database, it takes the users back.
+                      type: string
+                    takeOver:
+                      description: >-
+                        Present if another cluster holds the users. To take them over, set the annotation
+                        `credentials.cozystack.io/take-over` to this value.
+                      type: string
+                    isShared:
+                      description: >-
+                        True if this cluster keeps managing the users although another one holds them, because it already did before their
+                        markers named a cluster.
+                      type: boolean
                 inheritedClientTLS:
                   description: >-
                     The TLS mode that clients inherit from `spec.server.tls`. Absent if `spec.server.clientTLS` is set, or if

@@ -45,6 +45,36 @@ subjects:
     name: mintonce-operator
     namespace: mintonce
 ---
+# The UID of kube-system identifies the cluster. This role stays bound cluster-wide in a restricted installation.
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRole
+metadata:
+  name: mintonce:cluster-id
+  labels:
+    app.kubernetes.io/name: mintonce
+    app.kubernetes.io/component: operator
+rules:
+  - apiGroups: [""]
+    resources: [namespaces]
+    resourceNames: [kube-system]
+    verbs: [get]
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRoleBinding
+metadata:
+  name: mintonce:cluster-id
+  labels:
+    app.kubernetes.io/name: mintonce
+    app.kubernetes.io/component: operator
+roleRef:
+  apiGroup: rbac.authorization.k8s.io
+  kind: ClusterRole
+  name: mintonce:cluster-id
+subjects:
+  - kind: ServiceAccount
+    name: mintonce-operator
+    namespace: mintonce
+---
 # Bind this role in the namespace of the database. It is not aggregated into the built-in edit role, because the author
 # of an AccountSet chooses the host to which the operator connects and sends the admin password.
 apiVersion: rbac.authorization.k8s.io/v1

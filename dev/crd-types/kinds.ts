@@ -37,6 +37,7 @@ const ACCOUNT_SET: TypedKind = {
     'status.repairs[]': 'RepairedUser',
     'status.poolerAuth': 'PoolerAuthStatus',
     'status.replicas': 'ReplicasStatus',
+    'status.cluster': 'ClusterStatus',
     'status.conditions[]': 'AccountSetCondition',
   },
   values: {

@@ -1,6 +1,12 @@
 /** What `Database.converge` reports about the server and each user. */
 
-import type { OtherUsers, PoolerAuthStatus, ReplicasStatus, UserStatus } from '../k8s/crds/account-set.ts'
+import type {
+  ClusterStatus,
+  OtherUsers,
+  PoolerAuthStatus,
+  ReplicasStatus,
+  UserStatus,
+} from '../k8s/crds/account-set.ts'
 import type { DesiredUser, Identity } from './desired-user.ts'
 
 /** A user that can log in, has a session, or whose revocation is unfinished. It has the AccountSet's marker, or `foreign`. */
@@ -73,7 +79,10 @@ export interface ServerProblem {
     | 'LoginRefused'
     | 'ReadOnly'
     | 'NotPrepared'
+    | 'OtherCluster'
   readonly message: string
+  /** With `OtherCluster`, if this cluster knows its id. */
+  readonly cluster?: ClusterStatus | undefined
 }
 
 /** The result of `Database.converge`, if the server could be used. */
@@ -111,4 +120,6 @@ export interface Converged {
   /** Absent if the operator can terminate sessions on every replica. */
   readonly replicas?: ReplicasStatus | undefined
   readonly adminIsSuperuser?: boolean | undefined
+  /** Absent if `status.cluster` is to stay as it is. */
+  readonly cluster?: ClusterStatus | undefined
 }

@@ -110,11 +110,17 @@ test.each([
 test.each([
   ...HELPERS.map((folder) => [folder, 'deploy/logins/chosen-namespaces']),
   ['deploy/operator', 'deploy/operator/chosen-namespaces'],
-])('%s: %s omits only the cluster-wide permissions', async (folder, component) => {
-  const text = await buildOverlay({ resources: [folder], components: [component] }, plane)
-  const all = objectsIn(await built(folder))
-  expect(objectsIn(text)).toEqual(all.filter(({ kind }) => kind !== 'ClusterRoleBinding'))
-})
+])(
+  '%s: %s omits only the cluster-wide permissions, except for the id of the cluster',
+  async (folder, component) => {
+    const text = await buildOverlay({ resources: [folder], components: [component] }, plane)
+    const all = objectsIn(await built(folder))
+    const kept = all.filter(
+      ({ kind, metadata }) => kind !== 'ClusterRoleBinding' || metadata.name === 'mintonce:cluster-id',
+    )
+    expect(objectsIn(text)).toEqual(kept)
+  },
+)
 
 describe('publishing CAs', () => {
   const EVENTING = ['knative/eventing', 'deploy/trust-anchor', 'knative/eventing/trust-anchor']

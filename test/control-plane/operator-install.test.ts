@@ -528,6 +528,7 @@ describe('the chart', () => {
       monitoring: { namespaces: ['prometheus'] },
     })
     expect(Object.keys(objects).filter((name) => name.includes('RoleBinding'))).toEqual([
+      'ClusterRoleBinding/mintonce:cluster-id',
       'RoleBinding/mintonce:operator in db',
       'RoleBinding/mintonce:operator in other',
       'RoleBinding/mintonce:people in db',

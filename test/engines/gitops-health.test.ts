@@ -277,6 +277,7 @@ describe('an AccountSet', () => {
     LoginRefused: 'Progressing',
     ReadOnly: 'Progressing',
     NotPrepared: 'Progressing',
+    OtherCluster: 'Progressing',
     AdminSecretUnusable: 'Progressing',
     CallFailed: 'Progressing',
   }

@@ -38,12 +38,17 @@ interface Options {
 
 export type Operator = Awaited<ReturnType<typeof startOperator>>
 
+/** The last release drops these fields whenever it writes a status, and the current version adds them again. */
+const NEW_FIELDS = ['cluster', 'adminUserId', 'inheritedClientTLS', 'needsClientTLS']
+const knownToBoth = (status: object = {}) =>
+  Object.fromEntries(Object.entries(status).filter(([name]) => !NEW_FIELDS.includes(name)))
+
 async function changesStatus(admin: Admin, request: Request): Promise<boolean> {
   const { pathname } = new URL(request.url)
   if (request.method !== 'PUT' || !pathname.endsWith('/status')) return false
   const before: Anything = await admin.get(pathname).catch(() => ({}))
   const after: Anything = await request.clone().json()
-  return !isDeepStrictEqual(before.status, after.status)
+  return !isDeepStrictEqual(knownToBoth(before.status), knownToBoth(after.status))
 }
 
 /** With the rights that are installed. A proxy notes its calls to Kubernetes. */

@@ -1,5 +1,7 @@
 /** A real server that holds the users of a stored format, and logs what the operator's login does to them. */
 import { readFile } from 'node:fs/promises'
+import { isDeepStrictEqual } from 'node:util'
+import { readMarker } from '../../src/databases/ownership-marker.ts'
 import type { Client, DatabaseServer } from '../support/databases/server.ts'
 import type { Anything } from '../support/kube.ts'
 import type { StoredSets } from '../support/samples/stored-account-sets.ts'
@@ -13,6 +15,9 @@ interface Dialect {
   readonly setsPassword: RegExp
   readonly endsPassword: RegExp
   readonly selectNote: (username: string) => string
+  readonly selectNotes: string
+  /** Matches a statement that writes only a marker, and captures the username and the marker as SQL spells it. */
+  readonly writesNote: RegExp
   readonly lock: (key: StoredSets['lock']['key']) => string
   /** An advisory lock holds only in one database. */
   readonly adminDatabase: string
@@ -30,6 +35,8 @@ const POSTGRESQL: Dialect = {
   endsPassword: /PASSWORD NULL/,
   selectNote: (username) =>
     `SELECT shobj_description(oid, 'pg_authid') AS note FROM pg_roles WHERE rolname = '${username}'`,
+  selectNotes: "SELECT rolname AS username, shobj_description(oid, 'pg_authid') AS note FROM pg_roles",
+  writesNote: /^COMMENT ON ROLE "([^"]+)" IS +E?'(\{.*\})'\s*$/s,
   lock: (key) => `SELECT pg_advisory_lock(${key})`,
   adminDatabase: 'postgres',
 }
@@ -43,9 +50,14 @@ const MYSQL: Dialect = {
   setsPassword: /IDENTIFIED.*ACCOUNT UNLOCK/s,
   endsPassword: /IDENTIFIED.*ACCOUNT LOCK/s,
   selectNote: (username) => `SELECT note FROM mintonce.users WHERE username = '${username}'`,
+  selectNotes: 'SELECT CONVERT(username USING utf8mb4) AS username, note FROM mintonce.users',
+  writesNote:
+    /^INSERT INTO mintonce\.users \(username, note\) VALUES \('([^']+)', '(\{.*\})'\) ON DUPLICATE/s,
   lock: (key) => `DO GET_LOCK('${key}', 60)`,
   adminDatabase: 'mintonce',
 }
+
+const HAS_TABLE = "SELECT 1 FROM information_schema.tables WHERE table_schema = 'mintonce'"
 
 const DIALECTS = { postgresql: POSTGRESQL, mysql: MYSQL, mariadb: MYSQL }
 
@@ -116,18 +128,44 @@ export async function recordWrites(
   return (await readAll()).flatMap((writes, index) => writes.slice(before[index]?.length))
 }
 
+/** Parses a marker without the clusters, which no sample can know. Adding them also spells out an empty list of rights. */
+export function parseNote(note: string): Anything {
+  const { clusters: _clusters, ...marker } = JSON.parse(note).mintonce
+  return { rights: [], ...marker }
+}
+
+/** Leaves out each write that only adds the cluster to a marker, as an upgrade does once. `stored` has the first markers. */
+function withoutClusterRecords(
+  { writesNote }: Dialect,
+  stored: Awaited<ReturnType<Client['query']>>,
+  writes: readonly string[],
+): readonly string[] {
+  const markers = new Map(stored.map(({ username, note }) => [username, readMarker(String(note))]))
+  return writes.filter((statement) => {
+    const [, username, text = ''] = writesNote.exec(statement) ?? []
+    const [before, after] = [markers.get(username), readMarker(text.replace(/\\(.)|'(')/g, '$1$2'))]
+    markers.set(username, after)
+    const { clusters, ...rest } = after ?? {}
+    return !(clusters && isDeepStrictEqual(rest, before))
+  })
+}
+
 /** Starts the log of a server that has its samples. */
 export async function observe(server: DatabaseServer) {
   const dialect = DIALECTS[server.endpoint.engine]
+  const hasNotes = server.endpoint.engine === 'postgresql' || (await server.asAdmin(HAS_TABLE)).length > 0
+  const stored = hasNotes ? await server.asAdmin(dialect.selectNotes) : []
   await server.asAdmin(dialect.startLog)
   const start = (await dialect.readLog(server)).length
 
   /** The statements that may have changed something since then, from the server's own log. */
-  const readAllWrites = async (): Promise<readonly string[]> =>
-    (await dialect.readLog(server))
+  async function readAllWrites(): Promise<readonly string[]> {
+    const writes = (await dialect.readLog(server))
       .slice(start)
       .map((statement) => statement.replace(/^SET LOCAL lock_timeout = \d+; /, ''))
       .filter((statement) => WRITE.test(statement.replace(TIME_LIMIT, '')))
+    return withoutClusterRecords(dialect, stored, writes)
+  }
 
   /** Those that have changed each user or its note. */
   async function readWrites(): Promise<(username: string) => readonly string[]> {
@@ -145,7 +183,7 @@ export async function observe(server: DatabaseServer) {
 
   async function readNote(name: string): Promise<Anything> {
     const [row] = await server.asAdmin(dialect.selectNote(name))
-    return JSON.parse(String(row?.note)).mintonce
+    return parseNote(String(row?.note))
   }
 
   /** Takes a user's lock as the released operator does. `close` releases it. */

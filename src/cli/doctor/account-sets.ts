@@ -4,6 +4,7 @@ import { fitMessage } from '../../core/fit-message.ts'
 import { textAt } from '../../core/json.ts'
 import { ACCOUNT_SET_LABEL } from '../../core/labels.ts'
 import { andMore, shortList } from '../../core/lists.ts'
+import { adviseOnOtherCluster } from '../../databases/holder.ts'
 import type { AccountSet } from '../../k8s/crds/account-set.ts'
 import type { StoredSecret } from '../../k8s/objects.ts'
 import { checkAccountSet } from '../check/account-set.ts'
@@ -29,6 +30,7 @@ export function checkAccountSets(
     ...accountSets.flatMap((set) => [
       ...checkProgress(set, installation, chartUpgrade),
       ...askForClientTls(set),
+      ...warnOfSharedUsers(set),
       ...warnOfStrayUsers(set),
       ...warnOfRepeatedRepairs(set),
       ...toResults('accountset', set.metadata, checkAccountSet(manifestOf(set), input)),
@@ -65,6 +67,10 @@ function checkProgress(
     warning('StatusWarning', object, fitFinding(text), remedy),
   )
   if (ready.status === 'True') return warnings
+  if (ready.reason === 'OtherCluster') {
+    const problem = 'another cluster holds its users, so nothing is applied, revoked or expired here'
+    return [error(ready.reason, object, problem, adviseOnOtherCluster(metadata, status?.cluster?.takeOver))]
+  }
   // A new server may still be starting.
   const mayPass = ready.reason !== 'UserFailed' && age(ready.lastTransitionTime) < PATIENCE_MS
   const problem = `${ready.reason} since ${ready.lastTransitionTime}: ${ready.message}`
@@ -97,6 +103,13 @@ function askForClientTls({ metadata, status }: AccountSet): readonly CheckResult
       `${ENABLE_CLIENT_TLS}. To keep the clients as they are, set that mode to unspecified`,
     ),
   ]
+}
+
+function warnOfSharedUsers({ metadata, status }: AccountSet): readonly CheckResult[] {
+  if (!status?.cluster?.isShared) return []
+  const problem = "another cluster holds its users, and the two clusters may replace each other's passwords"
+  const remedy = adviseOnOtherCluster(metadata, status.cluster.takeOver)
+  return [warning('SharedUsers', nameOf(metadata), problem, remedy)]
 }
 
 /** Warns about users that can still log in without an entry. The operator's message is used as the remedy. */

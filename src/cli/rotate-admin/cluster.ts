@@ -2,6 +2,7 @@
 
 import type { Fetch } from '../../core/deps.ts'
 import { requestObject } from '../../k8s/client/client.ts'
+import { readClusterId } from '../../k8s/client/cluster-id.ts'
 import { collectList } from '../../k8s/client/lists.ts'
 import { accountSetsPath } from '../../k8s/client/paths.ts'
 import { getSecret, toSecretWrite } from '../../k8s/client/secrets.ts'
@@ -9,6 +10,8 @@ import type { AccountSet } from '../../k8s/crds/account-set.ts'
 import type { StoredSecret } from '../../k8s/objects.ts'
 
 export interface AdminCluster {
+  /** The id of the cluster. Undefined if the caller may not read it, as the CronJob may not. */
+  readonly getId: () => Promise<string | undefined>
   readonly listAccountSets: (namespace: string) => Promise<readonly AccountSet[]>
   readonly getSecret: (namespace: string, name: string) => Promise<StoredSecret | undefined>
   /** Writes the Secret. Fails if it has changed since it was read. */
@@ -18,6 +21,7 @@ export interface AdminCluster {
 export const FIELD_MANAGER = 'mintonce-rotate-admin'
 
 export const createCluster = (fetch: Fetch): AdminCluster => ({
+  getId: () => readClusterId(fetch),
   listAccountSets(namespace) {
     const list = { what: `the AccountSets in namespace ${namespace}`, path: accountSetsPath(namespace) }
     return collectList(fetch, list, (set: AccountSet) => set)

@@ -1,7 +1,7 @@
 /**
  * `mintonce rotate-admin`: changes the password of an AccountSet's admin user.
  *
- * 1. Take a lock in the database, and only then read the Secret.
+ * 1. Take a lock in the database, and only then read the ownership markers and the Secret.
  * 2. Store the new password in the key `next`, or reuse the one that is already there.
  * 3. Change the password on the connection that holds the lock, and log in with it.
  * 4. Promote `next` to `password`.
@@ -23,6 +23,7 @@ import type { Format } from '../../formats/format.ts'
 import { formats } from '../../formats/index.ts'
 import { isConflict } from '../../k8s/client/call-error.ts'
 import { RotationError } from './error.ts'
+import { requireHolder } from './holder.ts'
 import { requireNoOtherWriter, warnOfPossibleWriters } from './other-writers.ts'
 import { checkReaders } from './readers.ts'
 import { waitForReplicas } from './replicas.ts'
@@ -76,6 +77,7 @@ async function lockAndRotate(
         `the admin user ${JSON.stringify(target.endpoint.username)} is a superuser or a cloud provider's master user. If the Secret were lost, no other user might be able to reset its password. Use a least-privilege admin user (docs/databases/admin-user.md), or add --allow-superuser`,
       )
     await takeLock(services, session)
+    await requireHolder(services.cluster, target, session)
     await rotate(services, target, { host, session, accepted })
     for (const warning of warnings) services.printError(`warning: ${visible(warning)}`)
   } finally {

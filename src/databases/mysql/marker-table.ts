@@ -1,8 +1,15 @@
 /** The table mintonce.users, which holds the ownership markers. The operator creates it if the admin user may. */
 
-import type { PeopleFilter, Scope } from '../database.ts'
+import type { PeopleFilter } from '../database.ts'
 import { Blocked, Denied, Missing, Rejection, rejectionOf } from '../errors.ts'
-import { filterInMarker, type MarkerRow, openMarkersIn, ownerInMarker } from '../ownership-marker.ts'
+import {
+  filterInMarker,
+  type MarkerRow,
+  type MarkerScope,
+  openMarkersIn,
+  ownerInMarker,
+} from '../ownership-marker.ts'
+import type { Query } from './client.ts'
 import { bytes } from './names.ts'
 import { isReadOnly, type Server } from './server.ts'
 
@@ -29,7 +36,7 @@ const isOwnAccountIn = (accounts: string): string => `(
 export async function findOpenMarkers(
   server: Server,
   owner: string,
-  scope: Scope,
+  scope: MarkerScope,
   people: readonly PeopleFilter[] = [],
 ) {
   const { unlocked, accounts } = server.dialect
@@ -46,6 +53,17 @@ export async function findOpenMarkers(
   )
   // A marker outlasts DROP USER. Null means that the user does not exist.
   return rows.filter((row) => row.canLogIn !== null)
+}
+
+/** Reads the markers of the owner's existing users on any connection. Empty if no operator has created the table yet. */
+export async function findAllMarkers(query: Query, owner: string) {
+  const sql = `
+    SELECT CONVERT(username USING utf8mb4) AS username, note FROM mintonce.users
+    WHERE ${IS_OF_OWNER} AND username IN (SELECT ${bytes('User')} FROM mysql.user)`
+  return query<Omit<MarkerRow, 'canLogIn'>>(sql, [ownerInMarker(owner)]).catch((error: unknown) => {
+    if (error instanceof Missing) return []
+    throw error
+  })
 }
 
 /**

@@ -3,7 +3,7 @@
  * the verifier moves with the user and therefore identifies it. A user without a minted password cannot be followed.
  */
 import { valueId } from '../../credentials/secret/value-location.ts'
-import { type MarkerRow, type OwnershipMarker, readMarker, writeMarker } from '../ownership-marker.ts'
+import { type MarkerRow, passwordIdsOf, readMarker, writeMarker } from '../ownership-marker.ts'
 import { WRITE_MARKER } from './alter-user.ts'
 import { bytes } from './names.ts'
 import { findVerifiers } from './read-users.ts'
@@ -13,9 +13,6 @@ const MARKERS = 'SELECT note FROM mintonce.users WHERE username IN (?)'
 
 const unmarked = ({ dialect }: Server): string =>
   `SELECT DISTINCT User AS username FROM ${dialect.accounts} AND ${bytes('User')} NOT IN (SELECT username FROM mintonce.users)`
-
-const passwordIdsOf = ({ passwordId, passwords = [] }: OwnershipMarker): readonly string[] =>
-  passwordId === undefined ? passwords.map(({ id }) => id) : [passwordId]
 
 /** `usernames` are missing users. Call this before recreating them, which replaces their markers. */
 export async function followRenames(

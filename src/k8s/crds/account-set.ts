@@ -14,6 +14,9 @@ export const ACCOUNT_SET_API_VERSION = `${GROUP}/${ACCOUNT_SETS.version}` as con
  */
 export const DUAL_PASSWORD = `${GROUP}/dual-password`
 
+/** The annotation with which an AccountSet takes its users over from another cluster. */
+export const TAKE_OVER = 'credentials.cozystack.io/take-over'
+
 /** The most rows that `status.teams[].unapplied` has. The failures come first. */
 export const MAX_UNAPPLIED = 20
 

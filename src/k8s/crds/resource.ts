@@ -6,6 +6,7 @@ export interface CustomResource<Spec, Status> {
     readonly uid: string
     readonly generation: number
     readonly resourceVersion: string
+    readonly annotations?: Readonly<Record<string, string>> | undefined
   }
   readonly spec: Spec
   readonly status?: Status

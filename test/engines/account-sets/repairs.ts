@@ -70,7 +70,7 @@ function testReports(kit: Kit): void {
     ])
   })
 
-  test('does not let a second cluster restore a revoked password', async () => {
+  test('does not let a clone of the cluster restore a revoked password', async () => {
     const first = await createSet(kit)
     const credentials = await first.mint()
     const second = await createSet(kit, { name: first.name })
@@ -80,7 +80,7 @@ function testReports(kit: Kit): void {
     expect([await credentials.works(), second.user('app').hasStalePassword]).toEqual([false, true])
   })
 
-  test('sets a condition when a second cluster keeps restoring a replaced password', async () => {
+  test('sets a condition when a clone of the cluster keeps restoring a replaced password', async () => {
     const first = await createSet(kit)
     await first.mint()
     const second = await createSet(kit, { name: first.name })

@@ -22,6 +22,7 @@ import { testRepairs } from './repairs.ts'
 import { testReplacedCa } from './replaced-ca.ts'
 import { testRevokes } from './revokes.ts'
 import { testScans } from './scans.ts'
+import { testSecondCluster } from './second-cluster.ts'
 import { testSharing } from './sharing.ts'
 import { testStoredCode } from './stored-code.ts'
 import { testTeams } from './teams.ts'
@@ -70,6 +71,7 @@ describe.each(SERVERS.map((each) => [each.name, each] as const))('%s', (_, field
   testTeams(kit, isImitation)
   onMainServer(testRepairs)
   onMainServer(testUnlistedUsers)
+  onMainServer(testSecondCluster)
   onMainServer(testScans)
   testUnequalUsers(kit)
 })

@@ -88,7 +88,7 @@ function testLists(kit: Kit): void {
     expect(withNeighbor.asked).toHaveLength(1)
   })
 
-  test('does not touch the members of a team that has moved to another cluster', async () => {
+  test('does not touch the members of a team that has moved to a clone of the cluster', async () => {
     const old = await createSet(kit)
     await old.mintPerson('jane')
     old.edit({ teams: [{ name: 'support', maxTTL: '1h' }] })

@@ -1,5 +1,6 @@
 /** An AccountSet on a real server, with the operator's whole reconciliation and with Kubernetes in memory. */
 import { expect } from 'vitest'
+import type { Database } from '../../../src/databases/database.ts'
 import type { Endpoint } from '../../../src/databases/endpoint.ts'
 import type { AccountSetStatus, AccountSpec } from '../../../src/k8s/crds/account-set.ts'
 import { newPassword } from '../../support/databases/server.ts'
@@ -14,23 +15,30 @@ interface Options {
   /** The fields of its one account. */
   readonly account?: Partial<AccountSpec>
   readonly endpoint?: Partial<Endpoint>
-  /** To make a copy of another AccountSet, as in a second cluster. */
+  /** To make a copy of another AccountSet, as in a cluster that was restored from etcd and has the same id. */
   readonly name?: string
+  /** Puts that copy in a cluster with this id. It is reconciled only once, because it may never come to rest. */
+  readonly copy?: { readonly clusterId: string | undefined }
+  /** Leaves the account out. */
+  readonly isEmpty?: boolean
+  readonly open?: () => Database
 }
 
 /** It has the team `analysts`, and the account `app`, whose username starts with the AccountSet's name. */
-export async function createSet(kit: Kit, { account, endpoint, name = `aa${++sets}` }: Options = {}) {
+export async function createSet(kit: Kit, options: Options = {}) {
+  const { account, endpoint, name = `aa${++sets}`, copy, isEmpty, open = () => kit.open(endpoint) } = options
   const privileges = kit.isPostgresql ? { role: 'app' } : { privileges: ['SELECT'] }
   const world = createTeamWorld({
     name,
     engine: kit.engine,
     privileges,
-    openDatabase: () => kit.open(endpoint),
+    openDatabase: open,
   })
   const username = `${name}_app`
   const entry = { name: 'app', username, ...privileges, ...account }
-  world.edit({ accounts: [entry] })
-  await world.settle()
+  world.edit({ accounts: isEmpty ? [] : [entry] })
+  Object.assign(world.identity, copy)
+  await (copy ? world.reconcile() : world.settle())
 
   const loginOf = (user: string, password: string) => ({
     password,

@@ -21,6 +21,7 @@ import {
   connectAsOperator,
   isAlive,
   observe,
+  parseNote,
   type Servers,
   SOON,
   type StoredServer,
@@ -120,7 +121,7 @@ async function expectUntouched(site: Site, accounts: Site['accounts']): Promise<
     const where = `${site.engine}: ${credential}`
     const [first = '', ...others] = writesTo(username)
     expect.soft(STOPS_EXPIRY.test(first) ? others : writesTo(username), where).toEqual([])
-    expect.soft(await server.readNote(username), where).toEqual(JSON.parse(note).mintonce)
+    expect.soft(await server.readNote(username), where).toEqual(parseNote(note))
     if (oldPassword) expect.soft(await server.admits(username, oldPassword), where).toBe(false)
     if (password && !isFormerOwner(account))
       expect

@@ -16,7 +16,7 @@ import type { RealCluster } from '../control-plane.ts'
 import type { OnDemand } from '../on-demand.ts'
 import { createAdminSecret, credentialsIn, factsIn, type Operator, startOperator } from '../operator.ts'
 import { listPrivileges } from '../privileges.ts'
-import { isAlive, observe, type Servers, SOON, type StoredServer } from '../stored-server.ts'
+import { isAlive, observe, parseNote, type Servers, SOON, type StoredServer } from '../stored-server.ts'
 
 type Account = StoredTeams['accounts'][number]
 
@@ -143,7 +143,7 @@ async function expectAsStored(site: Site): Promise<void> {
   for (const account of site.accounts) {
     const { credential, username, password, oldPassword, note = '' } = account
     const where = `${engine}: ${credential}`
-    expect.soft(await server.readNote(username), where).toEqual(JSON.parse(note).mintonce)
+    expect.soft(await server.readNote(username), where).toEqual(parseNote(note))
     if (oldPassword) expect.soft(await server.admits(username, oldPassword), where).toBe(false)
     if (!password) continue
     expect.soft(await isAlive(sessions.get(credential)), where).toBe(true)
@@ -153,7 +153,7 @@ async function expectAsStored(site: Site): Promise<void> {
         .toEqual(allowedAt(site, levelOf(site, account)))
   }
   for (const [name, note] of Object.entries(site.databaseNotes))
-    expect.soft(await server.readNote(name), `${engine}: ${name}`).toEqual(JSON.parse(note).mintonce)
+    expect.soft(await server.readNote(name), `${engine}: ${name}`).toEqual(parseNote(note))
 }
 
 async function expectSameRights({ server, engine, rightsAtStart }: Site): Promise<void> {

@@ -126,6 +126,7 @@ export function createWorld(
     beforeCall: (_call: string): unknown => undefined,
     onChange: (_type: string, _object: Anything): unknown => undefined,
   }
+  const identity = { clusterId: 'blue' as string | undefined }
   let version = 0
   let set: Anything = {
     metadata: {
@@ -167,6 +168,7 @@ export function createWorld(
   const labelled = () => [...secrets.values()].map(summarizeSecret).filter((secret) => secret.set === name)
 
   const cluster: OperatorCluster = {
+    getId: async () => identity.clusterId,
     async getSet() {
       recordCall('get set')
       return set
@@ -257,6 +259,7 @@ export function createWorld(
 
   return {
     clock,
+    identity,
     server,
     secrets,
     events,
@@ -275,6 +278,10 @@ export function createWorld(
     revoke: (account: string, more?: object) => issue('Revoke', account, more),
     retire: (account: string) => issue('Revoke', account, { isRetirement: true }),
     edit: (changes: object) => storeSet({ spec: { ...set.spec, ...changes } }, set.metadata.generation + 1),
+    annotate(annotations: object): void {
+      set = { ...set, metadata: { ...set.metadata, annotations } }
+      storeSet({}, set.metadata.generation)
+    },
     ready: () => set.status?.conditions[0],
     user: (account: string) =>
       set.status?.users.find(({ credential }: Anything) => credential === `${name}.${account}`),

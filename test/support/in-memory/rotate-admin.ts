@@ -47,6 +47,7 @@ export function startRotation(world: World, openSession: OpenSession, options: R
 
   const services: RotateAdminServices = {
     cluster: {
+      getId: world.services.cluster.getId,
       listAccountSets: asStep('listAccountSets', async () => [world.set(), ...neighbors]),
       getSecret: asStep('getSecret', async (_namespace, name) => world.secrets.get(name)),
       updateSecret: asStep('updateSecret', async (secret) => {

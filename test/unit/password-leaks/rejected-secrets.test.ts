@@ -97,6 +97,7 @@ function commands(): void {
     const openSession = async () => ({
       inspect: async () => ({ isSuperuser: false, warnings: [] }),
       tryLock: async () => undefined,
+      findMarkers: async () => [],
       setVerifier: async () => undefined,
       close: () => undefined,
     })

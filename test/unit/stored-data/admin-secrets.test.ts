@@ -38,6 +38,9 @@ async function revokeWith(secret: Anything, admin: Login, databases: readonly st
   const world = createWorld([{ name: 'docent' }], 'orders', (endpoint) => openDatabase(endpoint, { pool }))
   world.store(secret)
   world.edit({ server: SERVER })
+  // Without an applied row, a password that no Secret knows would belong to another cluster.
+  const users = [{ credential: 'orders.docent', username: 'docent', state: 'Applied' as const }]
+  await world.services.cluster.setStatus(world.set(), { observedGeneration: 1, users })
   await world.reconcile()
   expect(world.ready()).toMatchObject({ status: 'True' })
 

@@ -4,6 +4,7 @@ import { IDLE_SECONDS, LOCK_WAIT_SECONDS } from '../../../databases/driver.ts'
 import type { Endpoint, HostAndPort } from '../../../databases/endpoint.ts'
 import { readOnly } from '../../../databases/errors.ts'
 import { openClient, type Query } from '../../../databases/mysql/client.ts'
+import { findAllMarkers } from '../../../databases/mysql/marker-table.ts'
 import { accountOf } from '../../../databases/mysql/names.ts'
 import { RotationError } from '../error.ts'
 import { type AdminAccount, describeHolder, type LockHolder, type OpenSession } from './session.ts'
@@ -109,6 +110,7 @@ export const openMysqlSession: OpenSession = async (endpoint, host) => {
       const [holder] = await query<LockHolder>(LOCK_HOLDER, [lockName])
       return describeHolder(holder)
     },
+    findMarkers: (owner) => findAllMarkers(query, owner),
     async setVerifier(verifier) {
       const { name, host } = await readAccount(query)
       await query(toStatement(endpoint.engine, accountOf(name, host), verifier), [], [verifier])

@@ -3,6 +3,7 @@ import { fingerprint } from '../../../core/text.ts'
 import { type AdminUser, READ_ADMIN_USER, requireWritable } from '../../../databases/postgresql/admin-user.ts'
 import { TRY_LOCK, UNLOCK } from '../../../databases/postgresql/advisory-locks.ts'
 import { identifier, literal, openClient, type Query } from '../../../databases/postgresql/client.ts'
+import { findOpenMarkers } from '../../../databases/postgresql/read-users.ts'
 import { describeHolder, type LockHolder, type OpenSession } from './session.ts'
 
 /**
@@ -50,6 +51,7 @@ export const openPostgresqlSession: OpenSession = async (endpoint, host) => {
     },
     tryLock: async () => (canHoldLocks ? tryLock(query, endpoint.username) : undefined),
     locksReserveConnection,
+    findMarkers: (owner) => findOpenMarkers(query, owner, 'closedToo'),
     async setVerifier(verifier) {
       await query(`ALTER ROLE ${identifier(name)} PASSWORD ${literal(verifier)}`, [], verifier)
     },

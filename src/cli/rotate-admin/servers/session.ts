@@ -3,6 +3,7 @@
  * lock* is a lock in the database that keeps two runs from changing the admin password at once.
  */
 import type { Endpoint, HostAndPort } from '../../../databases/endpoint.ts'
+import type { MarkerRow } from '../../../databases/ownership-marker.ts'
 
 export interface AdminAccount {
   /** It is a superuser or a cloud provider's master user, whose password no other user may be able to reset. */
@@ -24,6 +25,8 @@ export interface Session {
   readonly tryLock: () => Promise<string | undefined>
   /** Behind a pooler: the lock reserves a server connection, for which any other session may have to wait. */
   readonly locksReserveConnection?: boolean | undefined
+  /** Reads the ownership markers of the AccountSet `owner`. */
+  readonly findMarkers: (owner: string) => Promise<readonly Pick<MarkerRow, 'username' | 'note'>[]>
   readonly setVerifier: (verifier: string) => Promise<void>
   readonly close: () => void
 }

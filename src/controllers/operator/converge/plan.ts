@@ -54,8 +54,9 @@ export function plan(input: PlanInput): Plan {
       formerOwner: marker?.owner,
       settings: listSettingIds(found.settings),
       copiesSettings: undefined,
-      // The recorded revocations concern the accounts of the former owner.
+      // The recorded revocations and clusters concern the former owner.
       revocations: undefined,
+      clusters: undefined,
     }
     return { steps: [{ do: 'writeMarker', marker: adopted }] }
   }

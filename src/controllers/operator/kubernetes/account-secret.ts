@@ -81,6 +81,8 @@ export interface AccountSecret {
   readonly hasAccountLabel: boolean
   readonly annotations: Annotations
   readonly password: DesiredPassword
+  /** The ids of the passwords in its history. The database may still have one that was revoked or replaced. */
+  readonly mintedIds: readonly string[]
   /** The id of the newest revocation that was not a Login's retirement. */
   readonly fullRevokeId: string | undefined
   /** When the password was revoked, or else its expiry time. */
@@ -103,6 +105,7 @@ export function summarizeSecret(secret: StoredSecret): AccountSecret {
   } = secret.metadata
   const credential = credentialNamedBy(name)
   const person = textAt(annotations, PERSON)
+  const record = readRecord(annotations)
   return {
     namespace,
     credential: credential ?? name,
@@ -118,10 +121,17 @@ export function summarizeSecret(secret: StoredSecret): AccountSecret {
         ([, text]) => text,
       ),
     ),
-    ...readPassword(secret, credential ?? name),
+    ...readPassword(secret, credential ?? name, record),
+    mintedIds: (record?.history ?? []).flatMap(({ operation, wrote }) =>
+      operation === 'Mint' ? (cut(wrote?.id) ?? []) : [],
+    ),
     isDeleted: deletionTimestamp !== undefined,
   }
 }
+
+/** Whether the Secret has or had the password with this id. */
+export const hasHadPassword = ({ password, mintedIds }: AccountSecret, id: string): boolean =>
+  (password.is === 'live' && password.id === id) || mintedIds.includes(id)
 
 /** The Login that gets this account's password. */
 export const loginOf = ({ annotations }: AccountSecret): string | undefined => annotations[DELIVER_TO]
@@ -129,8 +139,8 @@ export const loginOf = ({ annotations }: AccountSecret): string | undefined => a
 function readPassword(
   secret: Secret,
   credential: string,
+  record: ReturnType<typeof readRecord>,
 ): Pick<AccountSecret, 'password' | 'fullRevokeId' | 'endsAt' | 'writtenAt'> {
-  const record = readRecord(secret.metadata.annotations)
   const history = record?.history ?? []
   const writtenAt = latestOf(history)
   const { origin, value } = examineSecret(secret, record)

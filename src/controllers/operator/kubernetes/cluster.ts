@@ -15,14 +15,18 @@ import {
   ACCOUNT_SET_API_VERSION,
   type AccountSet,
   type AccountSetStatus,
+  TAKE_OVER,
 } from '../../../k8s/crds/account-set.ts'
 import type { Name } from '../../../k8s/crds/login.ts'
 import type { KubeEvent, Secret, StoredSecret } from '../../../k8s/objects.ts'
 import { createEventWriter } from '../../runtime/report.ts'
 import { type AccountSecret, summarizeSecret } from './account-secret.ts'
+import { followClusterId } from './cluster-id.ts'
 
 /** Every failed call throws a `CallError`. Reading an object that does not exist returns undefined. */
 export interface OperatorCluster {
+  /** The id of the cluster. Undefined if the operator may not read it. */
+  readonly getId: () => Promise<string | undefined>
   readonly getSet: (name: Name) => Promise<AccountSet | undefined>
   /** Fails if the AccountSet has changed since it was read. */
   readonly setStatus: (set: AccountSet, status: AccountSetStatus) => Promise<AccountSet>
@@ -43,9 +47,15 @@ export interface OperatorCluster {
 
 const fieldManager = 'mintonce-operator'
 
+/** Longer than any value that takes users over. */
+const MAX_TAKE_OVER_LENGTH = 64
+
 /** The part of an AccountSet that is cached between reconciliations. */
 export function summarizeSet({ metadata, spec, status }: AccountSet): AccountSet {
-  return { metadata: summarizeMetadata(metadata), spec, ...(status && { status }) }
+  const summary = summarizeMetadata(metadata)
+  const takeOver = metadata.annotations?.[TAKE_OVER]?.slice(0, MAX_TAKE_OVER_LENGTH)
+  const kept = summary.isAbridged && takeOver && { annotations: { [TAKE_OVER]: takeOver } }
+  return { metadata: { ...summary, ...kept }, spec, ...(status && { status }) }
 }
 
 export function createCluster(fetch: Fetch): OperatorCluster {
@@ -57,6 +67,8 @@ export function createCluster(fetch: Fetch): OperatorCluster {
   }
 
   return {
+    getId: followClusterId(fetch),
+
     async getSet({ namespace, name }) {
       const request = { what: 'read the AccountSet', path: accountSetsPath(namespace, name) }
       return requestObject<AccountSet>(fetch, request).then(summarizeSet, unless(404))

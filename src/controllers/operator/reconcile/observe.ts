@@ -29,6 +29,7 @@ export interface Watched {
 export interface Observed extends ObservedTeams {
   readonly items: readonly Item[]
   readonly tlsStatus: TlsStatus
+  readonly clusterId: string | undefined
 }
 
 /**
@@ -53,6 +54,7 @@ export async function observe(
       server,
       tlsStatus,
       teamSecrets,
+      clusterId: await services.cluster.getId(),
       items: match({ set, secrets, forClients: server, findUsernameProblem }),
     }
   }

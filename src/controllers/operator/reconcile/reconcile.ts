@@ -202,8 +202,8 @@ async function reportResults(
 }
 
 /**
- * Collects the results for the status. `otherUsers`, `poolerAuth`, `replicas` and `adminIsSuperuser` keep their last
- * values if the server did not report them.
+ * Collects the results for the status. `otherUsers`, `poolerAuth`, `replicas`, `adminIsSuperuser` and `cluster` keep
+ * their last values if the server did not report them.
  */
 function collectFindings(
   { set, answer, users, teams, strayUsers, keptAddress, removed, repairLog }: AfterRemovals,
@@ -222,6 +222,7 @@ function collectFindings(
     poolerAuth: set.spec.server.poolerAuth && (converged ?? set.status)?.poolerAuth,
     replicas: (converged ?? set.status)?.replicas,
     adminIsSuperuser: converged?.adminIsSuperuser ?? set.status?.adminIsSuperuser,
+    cluster: ('problem' in answer ? answer.problem : answer).cluster ?? set.status?.cluster,
   }
 }
 

@@ -102,9 +102,6 @@ export function describeRepeatedRepairs(repairs: readonly RepairedUser[], now: n
   if (first === undefined) return undefined
   const user = withOthers(JSON.stringify(first.username), others.length, 'status.repairs')
   const problem = `The operator keeps repairing the user ${user}, so a revoked password may work between repairs.`
-  const cause =
-    "The likely cause is a second writer, such as a second cluster with a copy of this AccountSet, or a chart's init job."
-  const clusters =
-    'Each cluster needs its own spec.server.clusterName and usernames: see docs/installation/blue-green-cluster-upgrades.md#recovering-from-a-conflict.'
-  return `${problem} ${cause} ${clusters} For any other writer, find and stop it. See docs/reference/database-users.md#repairs.`
+  const cause = "The likely cause is a second writer, such as a chart's init job."
+  return `${problem} ${cause} Find and stop it. See docs/reference/database-users.md#repairs.`
 }

@@ -4,10 +4,12 @@ import { fitMessage } from '../../../core/fit-message.ts'
 import { withOthers } from '../../../core/lists.ts'
 import { countOf, toTimestamp, visible } from '../../../core/text.ts'
 import { indexByUser } from '../../../databases/desired-user.ts'
+import { OTHER_CLUSTER_PAGE } from '../../../databases/holder.ts'
 import type { Converged, ServerProblem, UserResult } from '../../../databases/results.ts'
 import type {
   AccountSet,
   AccountSetStatus,
+  ClusterStatus,
   OtherUsers,
   PoolerAuthStatus,
   Removals,
@@ -24,7 +26,7 @@ import { describeRepeatedRepairs } from './repair-log.ts'
 import { describeClientTls, pickTlsStatus, type TlsStatus } from './tls-status.ts'
 
 /** Something that is wrong with the AccountSet as a whole. The message is safe to show. */
-export interface Problem {
+export interface Problem extends Pick<ServerProblem, 'cluster'> {
   readonly reason: ServerProblem['reason'] | 'AdminSecretUnusable' | 'CallFailed'
   readonly message: string
 }
@@ -153,6 +155,7 @@ export interface Found extends TlsStatus {
   readonly poolerAuth?: PoolerAuthStatus | undefined
   readonly replicas?: ReplicasStatus | undefined
   readonly adminIsSuperuser?: boolean | undefined
+  readonly cluster?: ClusterStatus | undefined
   readonly keptAddress?: KeptAddress | undefined
 }
 
@@ -165,12 +168,13 @@ export function nextStatus(
   const users = shortenRepeatedWarnings((found.users ?? []).map(tidyRow))
   const teams = shortenRepeatedWarnings((found.teams ?? []).map(tidyRow))
   const strayUsers = (found.strayUsers ?? []).map((user) => ({ ...user, message: tidy(user.message) }))
-  const { removed, otherUsers, repairs = [], poolerAuth, replicas, adminIsSuperuser } = found
+  const { removed, otherUsers, repairs = [], poolerAuth, replicas, adminIsSuperuser, cluster } = found
   const observedGeneration = set.metadata.generation
-  const summary = withKeptAddress(
+  const outcome = withKeptAddress(
     problem ?? summarize({ users, teams, strayUsers }, describeClientTls(set, found)),
     found.keptAddress,
   )
+  const summary = cluster?.isShared ? withSharedUsers(outcome) : outcome
   const status = summary.reason === 'Applied' ? 'True' : 'False'
 
   function toCondition(
@@ -202,6 +206,7 @@ export function nextStatus(
     ...(replicas && { replicas: tidyReplicas(replicas) }),
     ...(adminIsSuperuser !== undefined && { adminIsSuperuser }),
     ...pickTlsStatus(found),
+    ...(cluster && { cluster }),
     conditions: [toCondition('Ready', status), ...stalled, ...repeated],
   }
 }
@@ -253,6 +258,12 @@ function withKeptAddress(summary: Summary, kept: KeptAddress | undefined): Summa
   const { reason, message } =
     summary.reason === 'Applied' ? { reason: 'AddressPending', message: kept.cause } : summary
   return { reason, message: `${kept.notice} ${message}` }
+}
+
+/** Adds the notice that another cluster manages the same users. */
+function withSharedUsers({ reason, message }: Summary): Summary {
+  const notice = "Another cluster holds the users, and the two clusters may replace each other's passwords."
+  return { reason, message: `${notice} See ${OTHER_CLUSTER_PAGE}#resolving-a-conflict. ${message}` }
 }
 
 function summarize(found: Found, tlsNotice: string): Summary {

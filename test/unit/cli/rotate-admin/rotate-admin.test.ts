@@ -33,6 +33,7 @@ async function createPlace(
     return {
       inspect: async () => ({ isSuperuser: false, warnings: [] }),
       tryLock: async () => undefined,
+      findMarkers: async () => [],
       async setVerifier(verifier) {
         if (server.rejection) throw server.rejection
         server.verifier = verifier

@@ -73,6 +73,8 @@ function startOver(pool: ReturnType<typeof createPool>, world: Pick<World, 'serv
   const overPool =
     (method: keyof OperatorCluster) =>
     async (...args: Anything[]) => {
+      // The id is read once and then remembered, so it takes no connection.
+      if (method === 'getId') return world.services.cluster.getId()
       const { signal, abort } = timeLimit(TIMEOUT_MS)
       pool.release(await pool.take(signal).finally(abort))
       return Reflect.apply(world.services.cluster[method], undefined, args)

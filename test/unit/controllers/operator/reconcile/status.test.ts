@@ -23,6 +23,7 @@ test('the manual explains every reason of the condition Ready', async () => {
     LoginRefused: true,
     ReadOnly: true,
     NotPrepared: true,
+    OtherCluster: true,
     CallFailed: true,
   }
   const example = parse(codeOf('#sets-example'))

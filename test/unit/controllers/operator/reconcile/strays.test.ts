@@ -21,7 +21,7 @@ import {
 
 const openUser = (marker: Partial<OwnershipMarker>): FoundUser => ({
   isLocked: false,
-  marker: { owner: OWNER, passwordId: 'p1', ...marker },
+  marker: { owner: OWNER, clusters: ['blue'], passwordId: 'p1', ...marker },
   actsAs: [],
   privileges: [],
 })

@@ -251,7 +251,7 @@ describe('a user is never shared', () => {
   test.each([
     ['was created manually', undefined],
     ["is another AccountSet's", { owner: 'db/other' }],
-    ["is an account's", { owner: OWNER, passwordId: 'p1' }],
+    ["is an account's", { owner: OWNER, clusters: ['blue'], passwordId: 'p1' }],
   ])('with a user that %s, and the team can still be removed', async (_, marker) => {
     const world = await readyTeam()
     const jane = world.member('jane')

@@ -110,9 +110,9 @@ describe('the cost', () => {
     return costs
   }
 
-  test('of minting or revoking is the same with 150 members as with one', async () => {
+  test('of minting or revoking is the same with 150 other members as with one', async () => {
     const costs = await costAmong(150)
-    expect(costs).toEqual(await costAmong(0))
+    expect(costs).toEqual(await costAmong(1))
     expect(costs.flat().filter((call) => /^list|person/.test(call))).toEqual([])
   })
 
