@@ -526,9 +526,9 @@ spec:
     - alert: MintonceRepeatedRepairs
       annotations:
         description: A revoked password may work between repairs. The likely cause
-          is a second writer, such as an operator in another cluster or a chart's
-          init job. See status.repairs in `kubectl describe accountset -n {{ $labels.namespace
-          }} {{ $labels.accountset }}`, then run `mintonce doctor`. See docs/reference/database-users.md#repeated-repairs
+          is a second writer, such as a chart's init job. See status.repairs in `kubectl
+          describe accountset -n {{ $labels.namespace }} {{ $labels.accountset }}`,
+          then run `mintonce doctor`. See docs/reference/database-users.md#repeated-repairs
           and docs/operations/troubleshooting.md.
         summary: Something keeps changing the users of AccountSet {{ $labels.namespace
           }}/{{ $labels.accountset }}.

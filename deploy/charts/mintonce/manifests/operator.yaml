@@ -316,9 +316,10 @@ spec:
                       rule: '!has(self.caSecret) || self.mode in [''verify-full'',
                         ''verify-ca'']'
                   clusterName:
-                    description: A name for this Kubernetes cluster. If several clusters
-                      share a server, give each one a unique name to prevent them
-                      from taking over each other's users. This field is immutable.
+                    description: A name for this Kubernetes cluster, for clusters
+                      that share a server on purpose. With a unique name, each copy
+                      of the AccountSet has its own users. Otherwise, only one cluster
+                      manages them. This field is immutable. See docs/installation/blue-green-cluster-upgrades.md.
                     maxLength: 63
                     pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
                     type: string
@@ -649,6 +650,33 @@ spec:
                   rotate-admin` checks. It changes when the server restarts, and is
                   absent while the operator cannot use the server.
                 type: string
+              cluster:
+                description: Whether this cluster holds the users. Absent until the
+                  operator has read their ownership markers and the namespace `kube-system`.
+                  See docs/reference/the-holding-cluster.md.
+                properties:
+                  heldAt:
+                    description: The host and port at which this cluster has last
+                      held the users. If the markers there stop listing this cluster,
+                      as after a restore of the database, it takes the users back.
+                    type: string
+                  id:
+                    description: The ID of this cluster, which is the UID of the namespace
+                      `kube-system`.
+                    type: string
+                  isShared:
+                    description: True if this cluster keeps managing the users although
+                      another one holds them, because it already did before their
+                      markers named a cluster.
+                    type: boolean
+                  takeOver:
+                    description: Present if another cluster holds the users. To take
+                      them over, set the annotation `credentials.cozystack.io/take-over`
+                      to this value.
+                    type: string
+                required:
+                - id
+                type: object
               conditions:
                 description: The overall state of the AccountSet.
                 items:
@@ -1143,6 +1171,23 @@ metadata:
   labels:
     app.kubernetes.io/component: operator
     app.kubernetes.io/name: mintonce
+  name: mintonce:cluster-id
+rules:
+- apiGroups:
+  - ""
+  resourceNames:
+  - kube-system
+  resources:
+  - namespaces
+  verbs:
+  - get
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRole
+metadata:
+  labels:
+    app.kubernetes.io/component: operator
+    app.kubernetes.io/name: mintonce
   name: mintonce:operator
 rules:
 - apiGroups:
@@ -1231,6 +1276,22 @@ rules:
   - secrets
   verbs:
   - create
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRoleBinding
+metadata:
+  labels:
+    app.kubernetes.io/component: operator
+    app.kubernetes.io/name: mintonce
+  name: mintonce:cluster-id
+roleRef:
+  apiGroup: rbac.authorization.k8s.io
+  kind: ClusterRole
+  name: mintonce:cluster-id
+subjects:
+- kind: ServiceAccount
+  name: mintonce-operator
+  namespace: mintonce
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRoleBinding

@@ -163,6 +163,13 @@ export const REPLICAS_STATUS = {
   unreachable: String,
 }
 
+export const CLUSTER_STATUS = {
+  id: String,
+  heldAt: String,
+  takeOver: String,
+  isShared: Boolean,
+}
+
 export const ACCOUNT_SET_CONDITION = {
   type: String,
   status: String,
@@ -184,6 +191,7 @@ export const ACCOUNT_SET_STATUS = {
   replicas: REPLICAS_STATUS,
   adminUserId: String,
   adminIsSuperuser: Boolean,
+  cluster: CLUSTER_STATUS,
   inheritedClientTLS: String,
   needsClientTLS: Boolean,
   conditions: [ACCOUNT_SET_CONDITION],

@@ -118,8 +118,9 @@ export interface ServerSpec {
    */
   readonly replicas?: readonly string[]
   /**
-   * A name for this Kubernetes cluster. If several clusters share a server, give each one a unique name
-   * to prevent them from taking over each other's users. This field is immutable.
+   * A name for this Kubernetes cluster, for clusters that share a server on purpose. With a unique name,
+   * each copy of the AccountSet has its own users. Otherwise, only one cluster manages them. This field
+   * is immutable. See docs/installation/blue-green-cluster-upgrades.md.
    */
   readonly clusterName?: string
   /**
@@ -343,6 +344,7 @@ export interface AccountSetStatus {
    * cannot. See docs/databases/admin-user.md.
    */
   readonly adminIsSuperuser?: boolean
+  readonly cluster?: ClusterStatus
   /**
    * The TLS mode that clients inherit from `spec.server.tls`. Absent if `spec.server.clientTLS` is set,
    * or if they inherit nothing.
@@ -689,6 +691,31 @@ export interface ReplicasStatus {
    * Why the operator cannot use one of the listed replicas, and what to do.
    */
   readonly unreachable?: string
+}
+/**
+ * Whether this cluster holds the users. Absent until the operator has read their ownership markers and
+ * the namespace `kube-system`. See docs/reference/the-holding-cluster.md.
+ */
+export interface ClusterStatus {
+  /**
+   * The ID of this cluster, which is the UID of the namespace `kube-system`.
+   */
+  readonly id: string
+  /**
+   * The host and port at which this cluster has last held the users. If the markers there stop listing
+   * this cluster, as after a restore of the database, it takes the users back.
+   */
+  readonly heldAt?: string
+  /**
+   * Present if another cluster holds the users. To take them over, set the annotation
+   * `credentials.cozystack.io/take-over` to this value.
+   */
+  readonly takeOver?: string
+  /**
+   * True if this cluster keeps managing the users although another one holds them, because it already
+   * did before their markers named a cluster.
+   */
+  readonly isShared?: boolean
 }
 export interface AccountSetCondition {
   /**
