@@ -25,6 +25,7 @@ const UNNAMED = { clusterName: undefined }
 const cleanups: (() => Promise<unknown>)[] = []
 let plugins: Plugins
 let page: Followed
+let inGreen: Followed
 let blue: Cluster
 let green: Cluster
 /** Each scenario has its own namespaces, in place of the page's `db` and `shop`. */
@@ -95,14 +96,16 @@ beforeAll(async () => {
   blue = await startCluster('blue')
   green = await startCluster('green')
   const both = { kubeconfig: `${blue.kubeconfig}:${green.kubeconfig}`, binaries: blue.place.plane.binaries }
-  page = await follow('docs/installation/blue-green-cluster-upgrades.md', both, (block) => {
+  function toScenario(block: string): string {
     const moved = block
       .replaceAll('-n db', `-n ${db}`)
       .replaceAll('-n shop', `-n ${shop}`)
       .replace(/orders\.web-[ab]/g, (name) => (blueAccounts.includes(name) ? name : 'orders.web'))
     return `PATH=${plugins.bin}:$PATH\n${moved}`
-  })
-  cleanups.push(page.remove)
+  }
+  page = await follow('docs/installation/blue-green-cluster-upgrades.md', both, toScenario)
+  inGreen = await follow('docs/operations/moving-to-another-cluster.md', green.place.plane, toScenario)
+  cleanups.push(page.remove, inGreen.remove)
 }, LONG.timeout)
 
 afterAll(async () => {
@@ -200,19 +203,13 @@ describe.each(SCENARIOS)('on $name', LONG, (scenario) => {
     )
   })
 
-  test('an unchanged copy in green is reported, and blue recovers when it is deleted', async () => {
+  test('an unchanged copy in green is reported, and does not affect blue', async () => {
     const login = await blue.delivered()
     await deploy(green, UNNAMED, blueEntry)
-    await expect
-      .poll(async () => (await blue.status()).conditions, SOON)
-      .toContainEqual(
-        expect.objectContaining({
-          type: 'RepeatedRepairs',
-          message: expect.stringContaining('docs/installation/blue-green-cluster-upgrades.md'),
-        }),
-      )
-    await page.run('#blue-green-recover')
-    await expect.poll(() => logsIn(server, login), SOON).toBe(true)
+    await expect.poll(green.status, SOON).toMatchObject({ conditions: [{ reason: 'OtherCluster' }] })
+    await inGreen.run('#delete-copy')
+    expect(await logsIn(server, login)).toBe(true)
+    expect(await blue.status()).not.toHaveProperty('repairs')
   })
 
   test('a forgotten username fails in green and does not affect blue', async () => {
@@ -221,7 +218,7 @@ describe.each(SCENARIOS)('on $name', LONG, (scenario) => {
       .poll(green.status, SOON)
       .toMatchObject({ users: blueAccounts.map(() => ({ state: 'Failed' })) })
     await runAs(await blue.delivered(), 'SELECT * FROM of_blue')
-    await page.run('#blue-green-recover')
+    await inGreen.run('#delete-copy')
   })
 
   test('both clusters serve traffic, rotate and migrate the same tables', async () => {
