@@ -79,7 +79,7 @@ export const LAYERS: Readonly<Record<string, string>> = {
   'cli/doctor': `${INSPECTION} client cli/check cli/shared/manifests databases/admin-secret cli/shared/cluster config kubectl node platform/sync node:net @kubernetes/*`,
   'cli/import': `${RESOURCES} ${DATABASE} cli/shared/charts client kubectl k8s/client formats controllers/operator/converge pg yaml databases databases/admin-secret k8s/node-* cli/shared/cluster engines cli/shared/manifests controllers/logins node:* @kubernetes/*`,
   'cli/rotate': `${RESOURCES} client k8s/client kubectl controllers/logins`,
-  'cli/rotate-admin': `${DATABASE} k8s k8s/client credentials formats controllers/logins databases databases/admin-secret controllers/operator/connections node:util`,
+  'cli/rotate-admin': `${DATABASE} k8s k8s/client credentials formats controllers/logins databases databases/admin-secret controllers/operator/connections controllers/operator/reconcile node:util`,
   'platform/jobs': `${ACCOUNTS} ${PLATFORM} platform platform/conversion`,
   'cli/local-server/manifests':
     'core definitions credentials client sandbox cli/check cli/shared/manifests node:*',

@@ -70,23 +70,3 @@ function mayGoOnWithoutId(claim: Claim, markers: readonly OwnershipMarker[], hol
   if (holders.length === 0) return hasEvidence(claim, markers)
   return claim.hasServed || (!claim.wasStopped && markers.flatMap(passwordIdsOf).some(claim.knowsPassword))
 }
-
-export const OTHER_CLUSTER_PAGE = 'docs/operations/moving-to-another-cluster.md'
-
-/** The command that takes the users over. `value` comes from `toTakeOver`. */
-const toTakeOverCommand = (
-  { namespace, name }: Pick<AccountSet['metadata'], 'namespace' | 'name'>,
-  value: string,
-): string => `kubectl -n ${namespace} annotate --overwrite accountset ${name} ${TAKE_OVER}=${value}`
-
-/** Explains how to resolve a conflict between two clusters. `value` is undefined if this one cannot read its id. */
-export function adviseOnOtherCluster(
-  set: Parameters<typeof toTakeOverCommand>[0],
-  value: string | undefined,
-): string {
-  const takeOver =
-    value === undefined
-      ? 'To take the users over, first let the operator get the namespace kube-system by applying the ClusterRole and the ClusterRoleBinding mintonce:cluster-id.'
-      : `To take the users over, which replaces or revokes the other cluster's passwords, run: ${toTakeOverCommand(set, value)}`
-  return `See ${OTHER_CLUSTER_PAGE}. ${takeOver}`
-}

@@ -1,7 +1,8 @@
 /** Keeps a copy of the AccountSet in a second cluster from locking out the operator of the first. */
 import { ownerOf } from '../../controllers/operator/reconcile/desired-state.ts'
-import { adviseOnOtherCluster, judgeClaim, toClaim, toTakeOver } from '../../databases/holder.ts'
+import { judgeClaim, toClaim, toTakeOver } from '../../databases/holder.ts'
 import { listOwnMarkers } from '../../databases/ownership-marker.ts'
+import { adviseOnOtherCluster } from '../../k8s/crds/take-over.ts'
 import type { AdminCluster } from './cluster.ts'
 import { RotationError } from './error.ts'
 import type { Session } from './servers/session.ts'

@@ -6,7 +6,6 @@ import type { Connection } from '../../../databases/connection.ts'
 import type { Claim } from '../../../databases/database.ts'
 import { OtherCluster, rejectionOf } from '../../../databases/errors.ts'
 import {
-  adviseOnOtherCluster,
   compareHolders,
   type Holders,
   judgeClaim,
@@ -16,6 +15,7 @@ import {
 } from '../../../databases/holder.ts'
 import { listOpenUsers, listOwnMarkers, type OwnershipMarker } from '../../../databases/ownership-marker.ts'
 import type { ClusterStatus } from '../../../k8s/crds/account-set.ts'
+import { adviseOnOtherCluster } from '../../../k8s/crds/take-over.ts'
 import type { Sweep, SweepInput } from './context.ts'
 import { withMutex } from './mutex.ts'
 

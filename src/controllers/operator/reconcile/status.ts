@@ -4,7 +4,6 @@ import { fitMessage } from '../../../core/fit-message.ts'
 import { withOthers } from '../../../core/lists.ts'
 import { countOf, toTimestamp, visible } from '../../../core/text.ts'
 import { indexByUser } from '../../../databases/desired-user.ts'
-import { OTHER_CLUSTER_PAGE } from '../../../databases/holder.ts'
 import type { Converged, ServerProblem, UserResult } from '../../../databases/results.ts'
 import type {
   AccountSet,
@@ -19,6 +18,7 @@ import type {
   TeamStatus,
   UserStatus,
 } from '../../../k8s/crds/account-set.ts'
+import { OTHER_CLUSTER_PAGE } from '../../../k8s/crds/take-over.ts'
 import { byCredential, type Served, type StatusByCredential } from './desired-state.ts'
 import type { Rejected } from './match.ts'
 import { shortenRepeatedWarnings } from './message-size.ts'
