@@ -8,8 +8,7 @@ spec:
     adminSecret: orders-admin # the credentials of a least-privilege admin user
     database: app
     createDatabase: true
-    tls: { caSecret: orders-ca } # the operator verifies the server with this CA
-    clientTLS: { mode: verify-full } # and so do applications and people
+    tls: { caSecret: orders-ca } # the operator and all clients verify the server with this CA
   accounts:
     - name: web # an application: orders.web-a and orders.web-b alternate
       access: owner

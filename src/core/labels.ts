@@ -8,8 +8,3 @@ export const ACCOUNT_SET_LABEL = 'delivery.credentials.cozystack.io/account-set'
 export const TEAM_LABEL = 'credentials.cozystack.io/team'
 /** Marks the Secret of a slot. It holds a digest of the team and the person, which selects all of their slots. */
 export const SLOT_HOLDER_LABEL = 'credentials.cozystack.io/slot-holder'
-/**
- * Marks an AccountSet as protected. If it is "true", an admission policy denies edits that can break a running
- * application.
- */
-export const PROTECTED_LABEL = 'credentials.cozystack.io/protected'

@@ -3,7 +3,6 @@ import { readFile, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { parse } from 'yaml'
-import { PROTECTED_LABEL } from '../../src/core/labels.ts'
 import { setsIn, startAccountSetPlace } from '../support/control-plane/account-set-place.ts'
 import { API_VERSION } from '../support/control-plane/logins-place.ts'
 import { build } from '../support/control-plane/shipped.ts'
@@ -168,7 +167,7 @@ describe.each(SCENARIOS)('on $name', LONG, (scenario) => {
       accounts: [{ ...GREEN.spec.accounts[0], deliverTo: `${shop}/orders`, ...entryChanges }],
     }
     return place.plane.apply([
-      { ...GREEN, metadata: { name: 'orders', namespace: db, labels: { [PROTECTED_LABEL]: 'true' } }, spec },
+      { ...GREEN, metadata: { name: 'orders', namespace: db }, spec },
       {
         apiVersion: API_VERSION,
         kind: 'Login',

@@ -255,5 +255,6 @@ test('a restored Secret does not trigger the warning about manifests', async () 
 })
 
 test('every command on the page was run', () => {
-  expect(page.left()).toEqual([])
+  // second-cluster.test.ts runs that block, which needs an operator.
+  expect(page.left()).toEqual(['#operations-take-over'])
 })

@@ -121,7 +121,7 @@ afterAll(async () => {
   await plane?.stop()
 })
 
-test.each(['operator-secrets', 'operator-authors', 'people', 'risky-edits', 'protected'])(
+test.each(['operator-secrets', 'operator-authors', 'people', 'risky-edits', 'deletions'])(
   'the policy mintonce-%s has no type error',
   async (name) => {
     const status = async () => (await asAdmin('GET', `${POLICIES}/mintonce-${name}`)).status

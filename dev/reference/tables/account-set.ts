@@ -18,7 +18,7 @@ export const ACCOUNT_SET_REASONS: Readonly<Record<Reason, string>> = {
   CertificateRefused:
     'The TLS connection has failed, for example because [a certificate has expired](../databases/tls-for-clients.md#certificate-expiry).',
   LoginRefused:
-    'The server rejected the admin credentials. The message gives the cause, such as a wrong password, `pg_hba.conf` or a missing database.',
+    'The server rejected the admin credentials. The message gives the cause, such as a wrong password, `pg_hba.conf` or a missing database. While nothing is pending, the operator retries a wrong password after up to ten minutes, or when the admin Secret changes.',
   ReadOnly: 'The server is read-only, and may be a replica. The message identifies the setting.',
   NotPrepared:
     'The admin user [lacks a privilege](../databases/admin-user.md#troubleshooting-missing-privileges), even one that is required only for a future revocation, the server is too old, or the database does not exist yet, either on a new server or with `createDatabase`. The message explains the fix.',

@@ -1,5 +1,6 @@
 /** Runs the checks of `check` on the live AccountSets, and reports the problems in their status. */
 
+import { CONFIRM_ADVICE } from '../../core/confirmation.ts'
 import { fitMessage } from '../../core/fit-message.ts'
 import { textAt } from '../../core/json.ts'
 import { ACCOUNT_SET_LABEL } from '../../core/labels.ts'
@@ -90,8 +91,7 @@ function listWarnings(status: AccountSet['status']): readonly string[] {
 const fitFinding = (text: string): string =>
   fitMessage(text, MAX_TEXT_BYTES, "… The AccountSet's status has the whole message.")
 
-export const ENABLE_CLIENT_TLS =
-  'first set spec.secret.caFile in its Logins, and mount the key ca.crt there. Then set spec.server.clientTLS.mode to verify-full, and restart the pods. See "Enabling TLS for a running application" in docs/databases/tls-for-clients.md'
+export const ENABLE_CLIENT_TLS = `first set spec.secret.caFile in its Logins, and mount the key ca.crt there. Then set spec.server.clientTLS.mode to verify-full, and restart the pods. ${CONFIRM_ADVICE}. See "Enabling TLS for a running application" in docs/databases/tls-for-clients.md`
 
 function askForClientTls({ metadata, status }: AccountSet): readonly CheckResult[] {
   if (!status?.needsClientTLS) return []

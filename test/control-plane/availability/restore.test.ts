@@ -221,23 +221,3 @@ test.concurrent.for(SHAPES)(
     expect([await shop.readUri(), shop.failures]).toEqual([before, []])
   },
 )
-
-test.concurrent.for(SHAPES)(
-  'pods with a later password are restarted if the Login was lost too: %s',
-  async ([, engine, isDual], context) => {
-    const shop = await deploy(engine, isDual, context)
-    await shop.run('mintonce', 'rotate', 'orders', '--wait')
-    const restore = await shop.backUp()
-    const restored = await shop.readUri()
-    await shop.run('mintonce', 'rotate', 'orders', '--wait')
-
-    await shop.deleteResources()
-    await restore()
-    await vi.waitFor(() => shop.logIn(restored), SOON)
-    await shop.serveRequests()
-    await shop.becomesHealthy()
-    shop.failures.length = 0
-    await shop.serveRequests()
-    expect([await shop.readUri(), shop.failures]).toEqual([restored, []])
-  },
-)

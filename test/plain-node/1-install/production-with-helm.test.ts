@@ -8,6 +8,7 @@ import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest'
 import { parse } from 'yaml'
 import type { ReportedFinding } from '../../../src/cli/doctor/finding.ts'
 import { createAuthority } from '../../support/certificates.ts'
+import { confirmation } from '../../support/control-plane/confirmation.ts'
 import { scriptsIn } from '../../support/databases/printed-scripts.ts'
 import { newPassword } from '../../support/databases/server.ts'
 import type { Anything } from '../../support/kube.ts'
@@ -95,7 +96,10 @@ async function enableClientTls(): Promise<void> {
     const change = JSON.stringify({ spec: { template: { spec: pod } } })
     await replacePods(namespace, () => kubectl(`-n ${namespace} patch deployment/orders -p`, change))
   })
-  await patch(ACCOUNT_SET, { spec: { server: { clientTLS: { mode: 'verify-full' } } } })
+  await patch(ACCOUNT_SET, {
+    metadata: confirmation(),
+    spec: { server: { clientTLS: { mode: 'verify-full' } } },
+  })
   await inEachApplication(async (namespace) => {
     await retry(async () =>
       expect((await get(`-n ${namespace} secret orders`)).data).toHaveProperty(['ca.crt']),
@@ -106,8 +110,10 @@ async function enableClientTls(): Promise<void> {
 
 async function followRemedy(remedy: string): Promise<unknown> {
   if (/^(helm|kubectl) /.test(remedy)) return inClone(remedy).then(() => rolledOut('mintonce'))
-  if (remedy.startsWith('set spec.server.tls.mode to verify-full'))
-    return patch(ACCOUNT_SET, { spec: { server: { tls: { mode: 'verify-full', caSecret: 'orders-ca' } } } })
+  if (/^set spec.server.tls.mode to verify-full.*clientTLS.mode to require/.test(remedy)) {
+    const server = { tls: { mode: 'verify-full', caSecret: 'orders-ca' }, clientTLS: { mode: 'require' } }
+    return patch(ACCOUNT_SET, { metadata: confirmation(), spec: { server } })
+  }
   if (remedy.includes('"Enabling TLS for a running application"')) return enableClientTls()
   throw new Error(`unexpected remedy: ${remedy}`)
 }
@@ -178,7 +184,7 @@ test('doctor reports errors only with --production, and its remedies remove them
     fixed.push(first.problem)
   }
   expect(fixed).toEqual(
-    [/every Secret/, /the operator does not verify/, /its clients/, /not protected/].map((each) =>
+    [/every Secret/, /the operator does not verify/, /its clients/].map((each) =>
       expect.stringMatching(each),
     ),
   )

@@ -5,6 +5,7 @@ import { connect } from 'node:net'
 import { join } from 'node:path'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { parse } from 'yaml'
+import { confirmation } from '../../support/control-plane/confirmation.ts'
 import { apply, get, kubectl, patch, retry } from '../../support/node/cluster.ts'
 import { IMAGES } from '../../support/node/images.ts'
 import { open } from '../../support/node/install.ts'
@@ -115,7 +116,7 @@ test('the member has a tunnel to no other pod, and the pod network cannot reach 
 
 test('the tunnel bypasses a pooler that has another hostname and another CA', async () => {
   const clientTLS = { mode: 'verify-full', caSecret: 'pooler-ca' }
-  await patch(SET, { spec: { server: { clientHost: 'pooler:6432', clientTLS } } })
+  await patch(SET, { metadata: confirmation(), spec: { server: { clientHost: 'pooler:6432', clientTLS } } })
   await retry(async () => {
     const { address, tls } = (await get('-n db credential orders.analysts')).spec
     expect([address, tls?.ca]).toEqual(['postgresql://pooler.db.svc:6432/app', AUTHORITIES.first])

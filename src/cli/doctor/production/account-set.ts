@@ -17,7 +17,7 @@ export function checkHardening(set: AccountSet): readonly CheckResult[] {
   )
 }
 
-function checkOperatorTls({ spec: { server } }: AccountSet, object: string): CheckResult | undefined {
+function checkOperatorTls({ spec: { server }, status }: AccountSet, object: string): CheckResult | undefined {
   const { host, clientHost } = server
   const mode = operatorTlsMode(server)
   if (checksCertificate(mode)) return undefined
@@ -30,11 +30,15 @@ function checkOperatorTls({ spec: { server } }: AccountSet, object: string): Che
       problem,
       'make sure that its host is a proxy that verifies the server',
     )
+  const inherited = status?.inheritedClientTLS
+  const forClients = inherited
+    ? ` Its clients would inherit that mode before they have the CA, so also set spec.server.clientTLS.mode to ${inherited}.`
+    : ''
   return error(
     'ServerNotVerified',
     object,
     problem,
-    `set spec.server.tls.mode to verify-full. Unless the CA is public, also put it into the key ca.crt of a Secret, and name that in spec.server.tls.caSecret. ${CONFIRM_ADVICE}`,
+    `set spec.server.tls.mode to verify-full. Unless the CA is public, also put it into the key ca.crt of a Secret, and name that in spec.server.tls.caSecret.${forClients} ${CONFIRM_ADVICE}`,
   )
 }
 

@@ -3,6 +3,7 @@
  * adds those of the plan and of unequal partners, and `access.ts` those of the access levels.
  */
 
+import { CONFIRM_ADVICE } from '../../../core/confirmation.ts'
 import { countOf } from '../../../core/text.ts'
 import { isOwnDatabase, warnOfDatabaseName } from '../../../databases/access.ts'
 import { warnOfBroadRole } from '../../../databases/broad-roles.ts'
@@ -362,11 +363,13 @@ function warnOfRole(
     const advice = role.isAdministrative
       ? `Remove it from memberOf, and add a separate entry with only memberOf: [${name}], for example for monitoring. Do not grant it to ${other}, which would then count as an administrator.`
       : `Grant ${name} to ${other}, or remove it from memberOf.`
-    warnings.push(`The user acts as ${other}, so its sessions lack the privileges of ${name}. ${advice}`)
+    warnings.push(
+      `The user acts as ${other}, so its sessions lack the privileges of ${name}. ${advice} ${CONFIRM_ADVICE}.`,
+    )
   }
   if (user.role === undefined && role.isOwner) {
     const harm = `The user will own the tables that it creates, and the role ${name} cannot use them.`
-    warnings.push(`${harm} Set role: ${name} in place of memberOf.`)
+    warnings.push(`${harm} Set role: ${name} in place of memberOf. ${CONFIRM_ADVICE}.`)
   }
   return warnings
 }

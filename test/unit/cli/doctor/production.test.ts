@@ -1,7 +1,6 @@
 /** `doctor --production`, and the warning about leftover bindings. Each case undoes one protection of a hardened cluster. */
 import { describe, expect, test } from 'vitest'
 import type { ReportedFinding } from '../../../../src/cli/doctor/finding.ts'
-import { PROTECTED_LABEL } from '../../../../src/core/labels.ts'
 import { ACCOUNT_SET_API_VERSION } from '../../../../src/k8s/crds/account-set.ts'
 import type { Anything } from '../../../support/kube.ts'
 import { readObjects } from '../../../support/pages/page.ts'
@@ -35,7 +34,7 @@ function createHardened(): Cluster {
   cluster.add(...OPERATOR, ...ROLE_BINDINGS, object(RBAC, 'ClusterRole', 'mintonce:accounts'), {
     apiVersion: ACCOUNT_SET_API_VERSION,
     kind: 'AccountSet',
-    metadata: { name: 'orders', namespace: 'db', labels: { [PROTECTED_LABEL]: 'true' } },
+    metadata: { name: 'orders', namespace: 'db' },
     spec: {
       server: {
         engine: 'postgresql',
@@ -112,8 +111,11 @@ describe('an AccountSet with', () =>
     ['an inherited mode that verifies the server', (c) => delete server(c).clientTLS],
     [
       'an inherited mode that does not',
-      (c) => set(server(c), { tls: { mode: 'require' }, clientTLS: undefined }),
-      /^error .* the operator does not verify/,
+      (c) => [
+        set(server(c), { tls: { mode: 'require' }, clientTLS: undefined }),
+        set(accountSet(c).status, { inheritedClientTLS: 'require' }),
+      ],
+      /^error .* the operator does not verify .* also set spec.server.clientTLS.mode to require/,
       /^error .* its clients are not told to verify/,
     ],
     [
@@ -148,20 +150,9 @@ describe('an AccountSet with', () =>
     ['a superuser', (c) => set(accountSet(c).status, { adminIsSuperuser: true }), /^error .* is a superuser/],
     ['no status', (c) => delete accountSet(c).status, /^error .* whether the admin user is a superuser/],
     [
-      'no label',
-      (c) => delete accountSet(c).metadata.labels,
-      /^error .* is not protected .* => kubectl -n db label accountset orders \S+protected=true/,
-    ],
-    [
-      'no label, which would deny the edit of clientTLS',
-      (c) => [delete accountSet(c).metadata.labels, delete server(c).clientTLS],
-      /^error .* its clients/,
-      /^error .* is not protected .* => add the label .* only after spec.server.clientTLS/,
-    ],
-    [
-      'a label that no policy enforces',
-      (c) => c.remove('ValidatingAdmissionPolicyBinding', 'mintonce-protected'),
-      /^error validatingadmissionpolicybinding\/mintonce-protected: is missing/,
+      'no policy against risky edits',
+      (c) => c.remove('ValidatingAdmissionPolicyBinding', 'mintonce-risky-edits'),
+      /^error validatingadmissionpolicybinding\/mintonce-risky-edits: is missing/,
     ],
     [
       'a personal account without maxTTL',
@@ -172,9 +163,9 @@ describe('an AccountSet with', () =>
 
 test('reports a missing protection policy only once', async () => {
   const cluster = createHardened()
-  cluster.remove('ValidatingAdmissionPolicyBinding', 'mintonce-protected')
+  cluster.remove('ValidatingAdmissionPolicyBinding', 'mintonce-risky-edits')
   const findings = await cluster.examineForProduction()
-  expect(findings.filter(({ object }) => object.endsWith('/mintonce-protected'))).toMatchObject([
+  expect(findings.filter(({ object }) => object.endsWith('/mintonce-risky-edits'))).toMatchObject([
     { level: 'error' },
   ])
 })
@@ -270,7 +261,7 @@ describe('access to Secrets with', () =>
 describe('a check fails without permission for', () =>
   undo([
     ['access reviews', (c) => answerTo(c, /subjectaccessreviews$/, 403), /^error .* subjectaccessreviews/],
-    ['admission policies', (c) => answerTo(c, /mintonce-protected$/, 403), /^error .*mintonce-protected/],
+    ['admission policies', (c) => answerTo(c, /mintonce-risky-edits$/, 403), /^error .*mintonce-risky-edits/],
     [
       'a ConfigMap that the TLS check would do without',
       (c) => {
