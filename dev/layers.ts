@@ -23,7 +23,7 @@ export const LAYERS: Readonly<Record<string, string>> = {
   'version.ts': '',
   core: 'hono/utils/*',
   k8s: 'core',
-  'k8s/crds': '',
+  'k8s/crds': 'core',
   'k8s/node-*': 'core k8s version.ts node:* @exodus/* @kubernetes/* yaml',
   'k8s/client': `${RESOURCES} version.ts node:string_decoder @kubernetes/*`,
   formats: 'core #digests @noble/* bcryptjs',

@@ -70,7 +70,12 @@ spec:
           volumeMounts:
             - { name: data, mountPath: /var/lib/postgresql }
             - { name: config, mountPath: /config, readOnly: true }
-            - { name: config, mountPath: /docker-entrypoint-initdb.d/admin-user.sql, subPath: admin-user.sql, readOnly: true }
+            - {
+                name: config,
+                mountPath: /docker-entrypoint-initdb.d/admin-user.sql,
+                subPath: admin-user.sql,
+                readOnly: true,
+              }
             - { name: tls, mountPath: /tls, readOnly: true }
       volumes:
         - name: config

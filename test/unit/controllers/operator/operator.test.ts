@@ -165,6 +165,7 @@ test('sessions are counted every two seconds at first, and later less often', as
 
 test('a server that is down is retried quickly, and then every ten seconds', async () => {
   const world = createWorld([JANE])
+  await world.reconcile()
   world.server.problem = { reason: 'Unreachable', message: 'down' }
   const { countPasses } = await start(world)
   expect(await countPasses(2000)).toBeGreaterThan(0)
