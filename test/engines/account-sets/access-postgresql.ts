@@ -6,7 +6,7 @@ import { eventually } from '../../support/eventually.ts'
 import { codeOf } from '../../support/pages/code.ts'
 import { sized } from '../../support/soak.ts'
 import { addLevels, allowedOf, createShop, may, type Shop, startListener, superuserOf } from './access-kit.ts'
-import { type Account, isAlive, type Kit, sqlIn } from './kit.ts'
+import { type Account, isAlive, type Kit, NO_RESULTS, sqlIn } from './kit.ts'
 
 export function testPostgresqlAccess(kit: Kit): void {
   testOwner(kit)
@@ -109,7 +109,7 @@ function testOwner(kit: Kit): void {
     ])
 
     await kit.asAdmin(`ALTER DATABASE ${shop.sql} ALLOW_CONNECTIONS false`)
-    expect(await shop.reconcile()).toEqual({ results: [], adminIsSuperuser: expect.any(Boolean) })
+    expect(await shop.reconcile()).toEqual(NO_RESULTS)
     expect(await stateOf(shop)).toEqual([
       { rolname: app, rolcanlogin: false, datallowconn: false, open: true },
     ])

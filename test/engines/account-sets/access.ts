@@ -7,7 +7,7 @@ import { addLevels, allowedOf, createShop, may, type Shop, startListener, superu
 import { testMysqlAccess } from './access-mysql.ts'
 import { testPostgresqlAccess } from './access-postgresql.ts'
 import { testExistingDatabases } from './existing-databases.ts'
-import { isAlive, type Kit, OWNER, sqlIn } from './kit.ts'
+import { isAlive, type Kit, NO_RESULTS, OWNER, sqlIn } from './kit.ts'
 
 export function testAccess(kit: Kit, isImitation: boolean): void {
   describe('access and createDatabase', () => {
@@ -152,7 +152,7 @@ function testCreation(kit: Kit): void {
       const shop = await createShop(kit, { createDatabase: true })
       if (how === 'found') await kit.asAdmin(`CREATE DATABASE ${shop.sql}`)
       // The note does not depend on any account.
-      expect(await shop.reconcile()).toEqual({ results: [], adminIsSuperuser: expect.any(Boolean) })
+      expect(await shop.reconcile()).toEqual(NO_RESULTS)
       expect(await shop.exists()).toBe(true)
 
       await shop.drop()

@@ -23,6 +23,12 @@ import {
 import { eventually } from '../../support/eventually.ts'
 
 export const OWNER = 'db/orders'
+/** The answer for an AccountSet without users or problems. */
+export const NO_RESULTS = {
+  results: [],
+  adminIsSuperuser: expect.any(Boolean),
+  adminUserId: expect.any(String),
+}
 export type Kit = ReturnType<typeof createKit>
 export type Account = ReturnType<Kit['account']>
 type Spec = Partial<Omit<DesiredUser, 'password' | 'secretVersion'>>

@@ -8,7 +8,7 @@ import type { Client, DatabaseServer } from '../../support/databases/server.ts'
 import { eventually } from '../../support/eventually.ts'
 import { codeOf } from '../../support/pages/code.ts'
 import { IS_SOAK } from '../../support/soak.ts'
-import { createKit, isAlive, OWNER } from './kit.ts'
+import { createKit, isAlive, NO_RESULTS, OWNER } from './kit.ts'
 
 async function kitFor<Server extends DatabaseServer>(engine: Endpoint['engine'], starting: Promise<Server>) {
   const server = await starting
@@ -120,6 +120,6 @@ describe.runIf(IS_SOAK)('with SOAK=1', () => {
     user.revoke()
     expect(await user.apply(database)).not.toHaveProperty('warnings')
     expect([await isAlive(session), await user.admits(password, { port })]).toEqual([false, false])
-    expect(await database.converge(OWNER, [])).toEqual({ results: [], adminIsSuperuser: expect.any(Boolean) })
+    expect(await database.converge(OWNER, [])).toEqual(NO_RESULTS)
   })
 })

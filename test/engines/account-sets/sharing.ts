@@ -6,7 +6,7 @@ import { NoFreeConnection } from '../../../src/databases/errors.ts'
 import { SERVERS } from '../../../src/databases/index.ts'
 import { type Client, newPassword } from '../../support/databases/server.ts'
 import { eventually } from '../../support/eventually.ts'
-import { isAlive, type Kit, OWNER } from './kit.ts'
+import { isAlive, type Kit, NO_RESULTS, OWNER } from './kit.ts'
 import { startProxy } from './proxy.ts'
 
 export function testSharing({ account, open, server }: Kit): void {
@@ -15,10 +15,7 @@ export function testSharing({ account, open, server }: Kit): void {
     const first = open({ port: proxy.port }, { pool })
     const second = open({ port: proxy.port, database: 'missing' }, { pool })
     for (const _ of [1, 2]) {
-      expect(await first.converge('a/orders', [])).toEqual({
-        results: [],
-        adminIsSuperuser: expect.any(Boolean),
-      })
+      expect(await first.converge('a/orders', [])).toEqual(NO_RESULTS)
       expect(await second.converge('b/orders', [])).toHaveProperty('databaseState')
     }
     await eventually('one connection is left', async () => proxy.countOpen() === 1)
