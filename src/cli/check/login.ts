@@ -34,7 +34,7 @@ export function checkLogin(login: LoginManifest, input: Input): Outcome {
   const { accounts: names, secretName, namespace, spec } = login
   const clients = input.references(secretName, namespace).filter(({ client }) => client)
   const accounts = findAccounts(login, input)
-  const keys = findKeys(login, accounts)
+  const keys = findKeys(login, accounts, input)
   const tableOwner = checkTableOwner(login, accounts, input)
   const obstacles = findRotationObstacles(login, accounts, input)
   const fixedClients = findFixedClients(login, accounts, input)
@@ -105,9 +105,15 @@ function warnOfLargeRequest({ object }: LoginManifest): Maybe<Finding> {
 }
 
 /** The keys that `render` in `logins/secret/secret.ts` writes. */
-function findKeys({ spec, data }: LoginManifest, [account]: readonly DeclaredAccount[]): readonly string[] {
+function findKeys(
+  { spec, data, secretName, namespace }: LoginManifest,
+  [account]: readonly DeclaredAccount[],
+  input: Input,
+): readonly string[] {
   const ofAddress = Object.keys(addressTemplates(account?.address))
-  const ca = account?.hasCa ? [CA_KEY] : []
+  // A live Secret keeps a former CA while a workload uses it.
+  const [secret] = input.isLive ? input.secrets(secretName, namespace, 1) : []
+  const ca = account?.hasCa || at(secret?.object, 'data', CA_KEY) !== undefined ? [CA_KEY] : []
   const { type } = spec.secret
   const binding = type.startsWith('servicebinding.io/') || hasPlaceholder(type) ? ['type'] : []
   return distinct(['username', 'password', ...binding, ...ofAddress, ...ca, ...Object.keys(data)])
@@ -127,7 +133,9 @@ function findMissingKey(
   return finding(
     'MissingKey',
     `${where} reads the key ${quote(key)}, which this Login does not write`,
-    `add it to spec.secret.data, or use one of ${keys.join(', ')}`,
+    key === CA_KEY
+      ? "set optional: true on that reference, or give the account's clients a CA and a TLS mode that verifies the server"
+      : `add it to spec.secret.data, or use one of ${keys.join(', ')}`,
   )
 }
 

@@ -1,6 +1,8 @@
 /** Reads the accounts, the Logins, and the objects that name their Secrets. It keeps only what the checks need. */
 import type { KubernetesObject, V1APIGroupList, V1APIResourceList } from '@kubernetes/client-node'
 import { ALL_ROLLOUTS } from '../../controllers/logins/consumers/consumers.ts'
+import { hasOwnCa } from '../../controllers/logins/secret/secret.ts'
+import { CA_KEY } from '../../core/client-tls.ts'
 import { forEachLimited } from '../../core/concurrency.ts'
 import { type Json, textAt } from '../../core/json.ts'
 import { SECRET_SUFFIX } from '../../credentials/naming.ts'
@@ -52,21 +54,26 @@ const scopesOf = (namespaces: readonly string[]): readonly (string | undefined)[
 
 const asSecret = (item: StoredSecret): StoredSecret => ({ ...item, apiVersion: 'v1', kind: 'Secret' })
 
-/** Reads the data of account Secrets only. Of the others, the checks need just the names and one annotation. */
+/** Reads the data of account Secrets only. Of the others, the checks need little more than the names. */
 export async function readSecrets(reader: ClusterReader, namespace: string | undefined) {
   const others = await reader.collect('v1/secrets', namespace, { isMetadataOnly: true }, (secret) => {
     if (hasAccountLabel(secret)) return undefined
     const { name, namespace, uid } = secret.metadata
     const startedAt = textAt(secret.metadata.annotations, ROTATION_STARTED_AT)
     const annotations = startedAt === undefined ? undefined : { [ROTATION_STARTED_AT]: startedAt }
-    return { metadata: { name, namespace, uid, annotations }, isUnlabelled: isUnlabelledAccount(secret) }
+    const data = hasOwnCa(secret) ? { [CA_KEY]: '' } : undefined
+    return {
+      metadata: { name, namespace, uid, annotations },
+      data,
+      isUnlabelled: isUnlabelledAccount(secret),
+    }
   })
   const accounts = [...(await reader.list('v1/secrets', namespace, { labelSelector: ACCOUNT_SELECTOR }))]
   const names: Json[] = []
-  for (const { metadata, isUnlabelled } of others) {
+  for (const { metadata, data, isUnlabelled } of others) {
     const found = isUnlabelled && (await reader.get('v1/secrets', metadata.name, metadata.namespace))
     if (found) accounts.push(found)
-    else names.push({ kind: 'Secret', metadata })
+    else names.push({ kind: 'Secret', metadata, ...(data && { data }) })
   }
   return { accounts: accounts.map(asSecret), names }
 }

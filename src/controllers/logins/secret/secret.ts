@@ -123,11 +123,12 @@ export function readDelivery(secret: Secret | undefined): Delivery | undefined {
   }
 }
 
-/** The key `ca.crt`, if `render` has written it. */
-export const readOwnCa = (secret: Secret | undefined): string | undefined =>
+/** Whether `render` has written the key `ca.crt`. The Secret's metadata is enough to tell. */
+export const hasOwnCa = (secret: Secret | undefined): boolean =>
   read(STORED, annotation(secret, RECORD)).keys.data.includes(CA_KEY)
-    ? decodeData(secret?.data?.[CA_KEY])
-    : undefined
+
+export const readOwnCa = (secret: Secret | undefined): string | undefined =>
+  hasOwnCa(secret) ? decodeData(secret?.data?.[CA_KEY]) : undefined
 
 /** Reads the username and password from the Secret. Returns undefined unless they are the ones that were delivered. */
 export function readUserCredentials(secret: Secret | undefined): UserCredentials | undefined {

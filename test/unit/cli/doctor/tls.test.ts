@@ -79,3 +79,22 @@ describe('an account with a private CA', () =>
     ],
     verifyServer,
   ))
+
+/** The pods list the key `ca.crt`, and the Login's Secret has these keys in its record. */
+const listingCa =
+  (...data: readonly string[]) =>
+  (cluster: Cluster) => {
+    const { name } = login(cluster).spec.secret
+    const items = [{ key: 'ca.crt', path: 'ca.crt' }]
+    set(podOf(cluster), { volumes: [{ name: 'ca', secret: { secretName: name, items } }] })
+    set(podOf(cluster).containers[0], { volumeMounts: [{ name: 'ca', mountPath: '/etc/database' }] })
+    const annotations = { [`delivery.${PREFIX}record`]: JSON.stringify({ keys: { data } }) }
+    const secret = object('v1', 'Secret', `shop/${name}`)
+    cluster.add({ ...secret, metadata: { ...secret.metadata, annotations } })
+  }
+
+describe('an account without a CA', () =>
+  check('apiserver', [
+    ['accepts a former CA that the Secret has kept', listingCa('ca.crt')],
+    ['reports a CA that the Secret lacks', listingCa(), /^error logins .* "ca.crt".* => set optional: true/],
+  ]))
