@@ -12,7 +12,7 @@ import type { IntactDelivery, LoginStep, ObservedState } from './step.ts'
  */
 export function resumeAfterRestore(
   { login, consumers }: ObservedState,
-  { last, secret, credentials }: IntactDelivery,
+  { last, secret, credentials, active }: IntactDelivery,
 ): LoginStep | undefined {
   // The CRD defaults `observedGeneration` to -1, which means that the controller has not reported on this Login yet. If
   // `delivering` is set, the controller has begun a delivery itself, so the Secret is not a restored one.
@@ -20,6 +20,8 @@ export function resumeAfterRestore(
   if (!isNew || last.isRolling || login.spec.restart === false) return undefined
   if (!consumers) return { do: 'find-consumers' }
   if (!consumers.some((consumer) => wasRestartedForOther(consumer, login, last))) return undefined
-  const record = { ...last, isRolling: true, wasRetired: true }
+  // A server may have read a lone account's password only at its first start. A rotation would undo the restore of that one.
+  const mayRotate = active.accountSet !== undefined || login.spec.credentials.names.length > 1
+  const record = { ...last, isRolling: true, ...(mayRotate && { wasRetired: true }) }
   return { do: 'record', secret: render(login, secret, credentials, record) }
 }

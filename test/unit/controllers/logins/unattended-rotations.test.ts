@@ -115,3 +115,17 @@ test('without a report from the engine, the workloads reveal a restored password
   expect(world.minted).toHaveLength(mintsBefore + 1)
   expect(world.published.join()).toContain('a restore had brought back a retired password')
 })
+
+test.each([
+  [{ accountSet: 'orders' }, true],
+  [{}, undefined],
+])('whether a restore replaces the password of a lone account with %j: %s', (fields, wasRetired) => {
+  const step = planFor({
+    spec: { credentials: { namespace: 'db', names: ['a'] } },
+    status: { observedGeneration: -1 },
+    accounts: [minted('a1', fields)],
+    consumers: [consumer('deployment', 'a2')],
+  })
+  const record = step.do === 'record' ? readDelivery(step.secret) : undefined
+  expect([record?.isRolling, record?.wasRetired]).toEqual([true, wasRetired])
+})
