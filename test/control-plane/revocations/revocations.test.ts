@@ -12,7 +12,7 @@ import { startSite } from './site.ts'
 import { entriesFor, WAYS, type Way } from './ways.ts'
 
 /** For the ways that are told how long to wait. A wait that has to fail is short. One that has to succeed must do so on a busy machine too. */
-const WAIT_SECONDS = { failing: 5, succeeding: 120 }
+const WAIT_SECONDS = { failing: 12, succeeding: 120 }
 const PASSWORD_WARNING = /still work|may work|not known to be applied/
 const SESSION_WARNING = /open sessions stay/
 const REPLICAS_REMEDY = /spec\.server\.replicas.*\[\]/
