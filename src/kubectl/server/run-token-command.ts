@@ -32,6 +32,8 @@ export async function runTokenCommand(command: string, env: Env, run: Run): Prom
   const detached = !usesTerminal && process.platform !== 'win32'
   // Standard input may be meant for the user's own command, and standard error may lead to a log.
   const ifTerminal = (descriptor: number) => (usesTerminal && isatty(descriptor) ? 'inherit' : 'ignore')
+  // This comes first, because a signal right after the spawn would otherwise leave the command running.
+  for (const signal of SIGNALS) process.prependListener(signal, onSignal)
   const child = spawn(command, { shell: true, env, detached, stdio: [ifTerminal(0), 'pipe', ifTerminal(2)] })
 
   let output = Buffer.alloc(0)
@@ -67,7 +69,6 @@ export async function runTokenCommand(command: string, env: Env, run: Run): Prom
   const timer = setTimeout(abandon, seconds * 1000, `did not finish within ${seconds} seconds${advice}`)
   child.once('exit', () => setTimeout(() => child.stdout.destroy(), LINGER_MS).unref())
   process.once('exit', kill)
-  for (const signal of SIGNALS) process.prependListener(signal, onSignal)
 
   try {
     const [code, signal] = await once(child, 'close')
