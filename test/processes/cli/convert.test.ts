@@ -54,7 +54,7 @@ test('a skipped account fails the job, but not the hook', async () => {
 
 test.each([
   ['hook', 1, 'all.yaml: holds no ApplicationDefinition'],
-  ['hook missing.yaml', 1, 'missing.yaml: cannot be read (ENOENT)'],
+  ['hook --definitions missing.yaml', 1, 'missing.yaml: cannot be read (ENOENT)'],
   ['hook --deadline 5', 2, "unknown option '--deadline"],
 ])('convert %s exits with %i: %s', async (part, code, says) => {
   expect(await run(part, [])).toMatchObject({ code, stdout: '', stderr: expect.stringContaining(says) })

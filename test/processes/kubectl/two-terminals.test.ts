@@ -6,6 +6,7 @@ import { join } from 'node:path'
 import { text } from 'node:stream/consumers'
 import { expect, onTestFinished, test } from 'vitest'
 import { account } from '../../support/in-memory/one-account.ts'
+import type { Anything } from '../../support/kube.ts'
 import { kubeconfig } from '../../support/network/kubeconfig-file.ts'
 import { socketFolder } from '../../support/network/socket-folder.ts'
 import { ended } from '../../support/processes/cli.ts'
@@ -14,14 +15,17 @@ import { builtFile } from '../../support/tools/own-build.ts'
 
 // Real plug-ins that share a TMPDIR. test/unit/kubectl/terminals.test.ts has the races.
 
-const TEAM_WARNING = '299 - "only your password has ended: kubectl revoke --everyone web ends all"'
+const NOTICE = { reason: 'OwnPasswordOnly', message: 'only your own password was revoked' }
 
 async function machine(refuse?: Parameters<typeof account>[0]) {
   const api = Object.assign(account(refuse), { accountSet: 'orders' })
   const server = createServer(async (request, response) => {
     const [code, body] = api.respond(request.url ?? '', JSON.parse((await text(request)) || '{}').spec)
-    const headers = request.url?.endsWith('/revoke') ? { Warning: TEAM_WARNING } : {}
-    response.writeHead(code, headers).end(JSON.stringify(body))
+    if (!request.url?.endsWith('/revoke') || code >= 400)
+      return response.writeHead(code).end(JSON.stringify(body))
+    const { status, ...rest } = body as Anything
+    const warned = { ...rest, status: { ...status, notices: [NOTICE] } }
+    return response.writeHead(code, { Warning: `299 - "${NOTICE.message}"` }).end(JSON.stringify(warned))
   }).listen(0, '127.0.0.1')
   onTestFinished(() => void server.close())
   await once(server, 'listening')
