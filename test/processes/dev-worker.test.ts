@@ -117,9 +117,12 @@ test.each([
   expect(stderr).toContain(message)
 })
 
-test.each(['worker', 'kube'])('dev:%s --help prints its help', async (name) => {
+test.each([
+  ['worker', 'npm start'],
+  ['kube', 'npm run dev:kube'],
+])('dev/%s.ts --help prints its help', async (name, usage) => {
   const done = await ended(spawn(process.execPath, [join(ROOT, `dev/${name}.ts`), '--help']))
-  expect(done).toEqual({ code: 0, stdout: expect.stringContaining(`npm run dev:${name} --`), stderr: '' })
+  expect(done).toEqual({ code: 0, stdout: expect.stringContaining(`${usage} --`), stderr: '' })
 })
 
 test('a worker rejects MINTONCE_FRONT_PROXY', async () => {
