@@ -2,7 +2,7 @@
  * Decides whether this cluster may manage the users of an AccountSet. One cluster, the *holder*, manages all of them. Their
  * ownership markers list the clusters that have held them, so that a copy of the AccountSet in another one changes nothing.
  */
-import { type AccountSet, TAKE_OVER } from '../k8s/crds/account-set.ts'
+import { type AccountSet, hasAppliedRow, TAKE_OVER } from '../k8s/crds/account-set.ts'
 import type { Claim } from './database.ts'
 import type { HostAndPort } from './endpoint.ts'
 import { type OwnershipMarker, passwordIdsOf } from './ownership-marker.ts'
@@ -15,9 +15,7 @@ export function toClaim(
   const last = id === undefined || status?.cluster?.id === id ? status?.cluster : undefined
   const wasStopped = last?.takeOver !== undefined && !last.isShared
   // A former holder keeps its applied rows, as during an outage.
-  const hasServed =
-    !wasStopped &&
-    [...(status?.users ?? []), ...(status?.teams ?? [])].some(({ state }) => state === 'Applied')
+  const hasServed = !wasStopped && hasAppliedRow(status)
   const mayShare = status?.cluster ? last?.isShared === true : hasServed
   const takeOver = metadata.annotations?.[TAKE_OVER]
   return { id, takeOver, last, wasStopped, hasServed, mayShare, knowsPassword }

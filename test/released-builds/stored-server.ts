@@ -128,7 +128,7 @@ export async function recordWrites(
   return (await readAll()).flatMap((writes, index) => writes.slice(before[index]?.length))
 }
 
-/** Parses a marker without the clusters, which no sample can know. Adding them also spells out an empty list of rights. */
+/** Parses a marker without the clusters, which no sample can know. Adding them also spells out an empty `rights` field. */
 export function parseNote(note: string): Anything {
   const { clusters: _clusters, ...marker } = JSON.parse(note).mintonce
   return { rights: [], ...marker }

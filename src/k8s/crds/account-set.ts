@@ -22,6 +22,10 @@ export const MAX_UNAPPLIED = 20
 
 export type AccountSet = CustomResource<AccountSetSpec, AccountSetStatus>
 
+/** Whether the status reports an account or a team as applied. */
+export const hasAppliedRow = (status: AccountSetStatus | undefined): boolean =>
+  [...(status?.users ?? []), ...(status?.teams ?? [])].some(({ state }) => state === 'Applied')
+
 /** What an account may do in the application's database. Each access level includes the one before. */
 export const ACCESS_LEVELS = ['read', 'write', 'owner'] as const
 export type Access = (typeof ACCESS_LEVELS)[number]

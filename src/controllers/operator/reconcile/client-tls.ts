@@ -6,7 +6,7 @@
 import type { TlsMode } from '../../../core/client-tls.ts'
 import { TLS_MODE } from '../../../credentials/secret/tls.ts'
 import type { DesiredTls, DesiredUser } from '../../../databases/desired-user.ts'
-import { type AccountSet, type AccountSetStatus, listCredentials } from '../../../k8s/crds/account-set.ts'
+import { type AccountSet, hasAppliedRow, listCredentials } from '../../../k8s/crds/account-set.ts'
 import { explicitTlsMode, inheritableTlsMode } from '../../../k8s/crds/client-tls.ts'
 import { type AccountSecret, loginOf } from '../kubernetes/account-secret.ts'
 import type { DatabaseOrProblem } from './database-cache.ts'
@@ -63,9 +63,6 @@ function decideWithoutServer(set: AccountSet, inSecrets: boolean | undefined): b
   // A mode in the Secrets proves nothing before a password has been applied: see the end of `decideClientTls`.
   return inSecrets === false || hasAppliedRow(status) ? inSecrets : undefined
 }
-
-const hasAppliedRow = (status: AccountSetStatus | undefined): boolean =>
-  [...(status?.users ?? []), ...(status?.teams ?? [])].some(({ state }) => state === 'Applied')
 
 /** Whether an entry is about to take over a user, whose password may be the AccountSet's first. */
 function isAdopting(set: AccountSet): boolean {
