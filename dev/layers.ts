@@ -5,7 +5,9 @@
  * with the longest name that matches it.
  */
 const BASE = 'core k8s formats #digests'
-const ACCOUNTS = `${BASE} definitions credentials`
+/** The ConfigMap of a block, which the plugin writes and the mint service reads. */
+const BLOCK = 'credentials/team/block.ts'
+const ACCOUNTS = `${BASE} definitions credentials ${BLOCK}`
 const HANDLERS = `${ACCOUNTS} engines auth hono hono/*`
 const PLATFORM = 'platform/accounts platform/sync platform/trust-anchor'
 const CONTROLLER = 'core k8s k8s/client node:* hono prom-client'
@@ -33,7 +35,8 @@ export const LAYERS: Readonly<Record<string, string>> = {
   auth: 'core k8s jose jose/*',
   engines: `${BASE} k8s/crds`,
   definitions: `${BASE} version.ts @bufbuild/*`,
-  credentials: `${BASE} definitions engines`,
+  [BLOCK]: 'core #digests',
+  credentials: `${BASE} ${BLOCK} definitions engines`,
   handlers: `${HANDLERS} #web-ui-files`,
   'platform/accounts': `${ACCOUNTS} engines`,
   'platform/sync': `${ACCOUNTS} platform/accounts`,
@@ -48,7 +51,7 @@ export const LAYERS: Readonly<Record<string, string>> = {
   // Callers of the mint service's API. They import none of its code.
   client: 'core',
   ui: 'core client k8s/crds hono hono/*',
-  kubectl: 'core client k8s k8s/node-* version.ts node:* ws',
+  kubectl: `core client k8s k8s/node-* ${BLOCK} version.ts node:* ws`,
   'controllers/runtime': `${CONTROLLER} @kubernetes/*`,
   'controllers/logins': `${CONTROLLER} k8s/crds controllers/runtime client engines version.ts @kubernetes/* croner`,
 
@@ -75,6 +78,7 @@ export const LAYERS: Readonly<Record<string, string>> = {
   'cli/shared/charts': 'core',
 
   // The commands. Of these, only `import` and `rotate-admin` log in to a user's database.
+  'cli/access': `${RESOURCES} ${BLOCK} credentials client kubectl cli/shared/cluster @kubernetes/*`,
   'cli/check': `${INSPECTION} cli/shared/charts cli/shared/manifests databases databases/admin-secret node:path`,
   'cli/doctor': `${INSPECTION} client cli/check cli/shared/manifests databases/admin-secret cli/shared/cluster config kubectl node platform/sync node:net @kubernetes/*`,
   'cli/import': `${RESOURCES} ${DATABASE} cli/shared/charts client kubectl k8s/client formats controllers/operator/converge pg yaml databases databases/admin-secret k8s/node-* cli/shared/cluster engines cli/shared/manifests controllers/logins node:* @kubernetes/*`,

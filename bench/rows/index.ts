@@ -1,4 +1,5 @@
 import type { Row } from '../measure.ts'
+import { access } from './access.ts'
 import { sets } from './account-sets.ts'
 import { admission } from './admission.ts'
 import { check } from './check.ts'
@@ -35,6 +36,7 @@ export const IN_PROCESSES: Readonly<Record<string, Row>> = {
   direct,
   formats,
   check,
+  access,
   mint,
   memory,
   throughput,

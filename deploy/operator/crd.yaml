@@ -349,7 +349,7 @@ spec:
                   description: >-
                     The accounts to manage. An entry for a person creates one account, and an entry for an application creates
                     two. Each account has its own Secret and Credential. When you remove an entry, the operator locks its users
-                    and deletes their Secrets.
+                    and deletes their Secrets. It keeps a password that a Login uses until that Login is gone too.
                   type: array
                   maxItems: 100
                   x-kubernetes-list-type: map
@@ -375,6 +375,8 @@ spec:
                         message: username cannot change. Add an account with another name, and then remove this one
                       - rule: "!has(self.maxTTL) || !has(self.deliverTo)"
                         message: maxTTL and deliverTo do not combine, because expiry would lock the application out
+                      - rule: "!has(self.notAfter) || !has(self.deliverTo)"
+                        message: notAfter and deliverTo do not combine, because expiry would lock the application out
                       - rule: "!has(self.access) || !(has(self.role) || has(self.privileges))"
                         message: access does not combine with role or privileges. Keep one of them
                       - rule: self.?dualPassword.orValue(false) == oldSelf.?dualPassword.orValue(false)
@@ -442,13 +444,29 @@ spec:
                             message: must be the NAMESPACE/NAME of a Login
                       maxTTL:
                         description: >-
-                          The maximum TTL of a minted password, such as `30m` or `720h`. Must be at least `10s`. Mutually
+                          The maximum TTL of a minted password, such as `30m` or `30d`. Must be at least `10s`. Mutually
                           exclusive with `deliverTo`. See docs/people/password-expiry.md.
                         type: string
                         maxLength: 32
-                        x-kubernetes-validations:
-                          - rule: self.matches('^([0-9]{1,6}[hms])+$') && duration(self) >= duration('10s')
-                            message: must be a duration of at least 10s, in h, m and s, such as 30m or 720h
+                        x-kubernetes-validations: &ttl
+                          # CEL's `duration` has no days. An hour in place of a day is still above the minimum.
+                          - rule: self.matches('^([0-9]{1,4}d|[0-9]{1,6}[hms])+$') && duration(self.replace('d', 'h')) >= duration('10s')
+                            message: must be a duration of at least 10s, in d, h, m and s, such as 30m or 30d
+                      notAfter:
+                        description: >-
+                          The end date of the account, as an RFC 3339 time with a zone, such as `2030-06-28T17:00:00Z`. At that time,
+                          its password expires and its sessions are terminated, and no password can be minted afterward. Moving or
+                          removing the date never restores a password. Mutually exclusive with `deliverTo`. See
+                          docs/people/password-expiry.md.
+                        type: string
+                        maxLength: 40
+                        x-kubernetes-validations: &time
+                          # For a day that does not exist, `timestamp` fails or returns another day, depending on the implementation.
+                          - rule: >-
+                              self.matches('^[0-9]{4}-[0-9]{2}-[0-9]{2}T([01][0-9]|2[0-3])(:[0-5][0-9]){2}([.][0-9]{1,9})?(Z|[+-]([01][0-9]|2[0-3]):[0-5][0-9])$') &&
+                              timestamp(self) > timestamp('0001-01-01T00:00:00Z') &&
+                              string(timestamp(self.substring(0, 10) + 'T00:00:00Z')).startsWith(self.substring(0, 10))
+                            message: must be a date with a time and a zone, such as 2030-06-28T17:00:00Z or 2030-06-28T17:00:00+02:00
                       adopt:
                         description: >-
                           If true, the operator takes over an existing user. The user keeps its password until you first mint or
@@ -520,9 +538,15 @@ spec:
                           Kubernetes cannot detect when someone leaves a group. See docs/people/password-expiry.md.
                         type: string
                         maxLength: 32
-                        x-kubernetes-validations:
-                          - rule: self.matches('^([0-9]{1,6}[hms])+$') && duration(self) >= duration('10s')
-                            message: must be a duration of at least 10s, in h, m and s, such as 30m or 720h
+                        x-kubernetes-validations: *ttl
+                      notAfter:
+                        description: >-
+                          The end date of the team, as an RFC 3339 time with a zone, such as `2030-06-28T17:00:00Z`. At that time, the
+                          passwords of all members expire and their sessions are terminated, and no password can be minted afterward.
+                          Moving or removing the date never restores a password. See docs/people/password-expiry.md.
+                        type: string
+                        maxLength: 40
+                        x-kubernetes-validations: *time
                       requireReason:
                         description: >-
                           If true, mint requests must include a reason, for example with `kubectl mint --reason`. Revocations
@@ -580,6 +604,13 @@ spec:
                           The objects that the access level cannot read or write. The Credential also shows this field. See
                           `warnings` for the fix.
                         type: string
+                      bypasses:
+                        description: >-
+                          On PostgreSQL, the kinds of objects through which the access level can exceed its limits: `Partition`,
+                          `DefinerRoutine` or `View`. For each, `warnings` names the objects and has the SQL that closes or accepts
+                          them.
+                        type: array
+                        items: {type: string}
                       unequalUsers:
                         description: >-
                           How the two users of the entry differ, if a rotation could break the application. The Credential also
@@ -600,18 +631,28 @@ spec:
                       hasOtherPassword:
                         description: >-
                           True if the user can log in with a password that the account Secret does not have, for example after
-                          `adopt`. Present only if no password has been minted yet, or with `hasStalePassword`.
+                          `adopt` or the deletion of the Secret. Present only if no password has been minted yet, or with `hasStalePassword`.
                         type: boolean
                       hasStalePassword:
                         description: >-
                           True if the password is not applied because the account was revoked after it was minted. See
                           docs/operations/backup-and-restore.md#revoked-passwords.
                         type: boolean
+                      isEndedByDeletion:
+                        description: >-
+                          True if the password is stale because the AccountSet was deleted. The locked user counts as `Applied`.
+                        type: boolean
                       hasRetiredPassword:
                         description: >-
                           True if a rotation had retired the password, and a restore has brought it back. The password works, and
                           its Login rotates once. The Credential also shows this field.
                         type: boolean
+                      expiredAt:
+                        description: >-
+                          The time at which the operator ended the password because of `notAfter`. The password stays expired if the
+                          date is moved or removed.
+                        type: string
+                        format: date-time
                       staysLocked:
                         description: >-
                           True if an unfinished revocation keeps the user locked, so that none of its passwords works. The
@@ -693,6 +734,13 @@ spec:
                           The objects that the access level cannot read or write. The Credentials of the team also show this
                           field. See `warnings` for the fix.
                         type: string
+                      bypasses:
+                        description: >-
+                          On PostgreSQL, the kinds of objects through which the access level can exceed its limits: `Partition`,
+                          `DefinerRoutine` or `View`. For each, `warnings` names the objects and has the SQL that closes or accepts
+                          them.
+                        type: array
+                        items: {type: string}
                       keepsSessions:
                         description: >-
                           True if revoking a member's password does not terminate their sessions. See
@@ -725,6 +773,23 @@ spec:
                           A space-separated list with the `resourceVersion` of each member Secret whose password is not applied
                           because the account was revoked after it was minted.
                         type: string
+                      endedByDeletionVersions:
+                        description: Those of `staleVersions` whose password ended when the AccountSet was deleted.
+                        type: string
+                      expired:
+                        description: The passwords of members that the operator has ended because of `notAfter`.
+                        type: array
+                        items:
+                          type: object
+                          required: [at, versions]
+                          properties:
+                            at:
+                              description: The time at which the operator ended them.
+                              type: string
+                              format: date-time
+                            versions:
+                              description: A space-separated list with the `resourceVersion` of each of their Secrets.
+                              type: string
                       unapplied:
                         description: Up to 20 members whose latest password or revocation is not applied, with failures first.
                         type: array

@@ -75,6 +75,36 @@ subjects:
     name: mintonce-operator
     namespace: mintonce
 ---
+# The password of a removed account ends with its Login, which can be in any namespace. This role stays bound
+# cluster-wide in a restricted installation, because a RoleBinding would be deleted with the namespace of the Login.
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRole
+metadata:
+  name: mintonce:operator:logins
+  labels:
+    app.kubernetes.io/name: mintonce
+    app.kubernetes.io/component: operator
+rules:
+  - apiGroups: [delivery.credentials.cozystack.io]
+    resources: [logins]
+    verbs: [get]
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRoleBinding
+metadata:
+  name: mintonce:operator:logins
+  labels:
+    app.kubernetes.io/name: mintonce
+    app.kubernetes.io/component: operator
+roleRef:
+  apiGroup: rbac.authorization.k8s.io
+  kind: ClusterRole
+  name: mintonce:operator:logins
+subjects:
+  - kind: ServiceAccount
+    name: mintonce-operator
+    namespace: mintonce
+---
 # Bind this role in the namespace of the database. It is not aggregated into the built-in edit role, because the author
 # of an AccountSet chooses the host to which the operator connects and sends the admin password.
 apiVersion: rbac.authorization.k8s.io/v1

@@ -19,6 +19,7 @@ export interface TypedKind extends Kind {
 }
 
 const OBSERVED_GENERATIONS = ['status.observedGeneration', 'status.conditions[].observedGeneration']
+const BYPASSES = ['Partition', 'DefinerRoutine', 'View']
 
 const ACCOUNT_SET: TypedKind = {
   ...KINDS.AccountSet,
@@ -44,9 +45,12 @@ const ACCOUNT_SET: TypedKind = {
     'spec.accounts[].users': [1, 2],
     'status.users[].hasOtherPassword': [true],
     'status.users[].hasStalePassword': [true],
+    'status.users[].isEndedByDeletion': [true],
     'status.users[].staysLocked': [true],
     'status.users[].keepsSessions': [true],
     'status.teams[].keepsSessions': [true],
+    'status.users[].bypasses[]': BYPASSES,
+    'status.teams[].bypasses[]': BYPASSES,
     'status.teams[].mayHaveLostMembers': [true],
     'status.repairs[].change': [
       'Dropped',

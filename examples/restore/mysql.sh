@@ -14,6 +14,8 @@ database=$1 dump=$2
 [[ $(tail -n 1 "$dump") == '-- Dump completed'* ]] || fail 'the dump is missing or incomplete'
 # Its USE statements would send the tables to the live database.
 ! grep -aq '^USE `' "$dump" || fail 'the dump names its database: create it without --databases'
+# Restoring it would empty every table. An empty table has this line too.
+grep -aq '^-- Dumping data for table' "$dump" || fail 'the dump has no rows: create it without --no-data'
 
 empty_copy="DROP DATABASE IF EXISTS \`${database}_restore\`; CREATE DATABASE \`${database}_restore\`;"
 echo "$empty_copy USE \`${database}_restore\`;"

@@ -21,6 +21,8 @@ export interface Credential {
     readonly inFile?: true
     /** The maximum TTL of a new password, from the annotation `max-ttl`. It is also the default TTL. */
     readonly maxExpirationSeconds?: number
+    /** The end date of the account or its team, in UTC. No password works after it, and none can be minted. */
+    readonly notAfter?: string
     /** The server address, such as `postgresql://orders.db.svc:5432/app`, if the account Secret specifies one. */
     readonly address?: string
     /** The AccountSet that applies its passwords. */
@@ -97,6 +99,8 @@ export interface Credential {
     readonly hasUnlistedReplicas?: true
     /** Set if an unfinished revocation keeps the user locked, so that none of its passwords works. */
     readonly staysLocked?: true
+    /** Set if the deleted AccountSet has left the user locked. On a team, it applies to every member. */
+    readonly lockedAt?: string
     /**
      * For a team: the number of member accounts, including slots, in the operator's last report. If fewer are listed, a
      * Secret was deleted and its user may not be locked yet.

@@ -41,6 +41,8 @@ export type KubeFailure =
       readonly mayBeRestart?: true
       /** True if the call would have created the Secret of a person in a team. */
       readonly isForPerson?: true
+      /** True if the call would have shown whether the caller is blocked. */
+      readonly isForBlock?: true
       /** The kind of application that the account may belong to. The call would have shown whether it does. */
       readonly possibleKind?: string
     }
@@ -96,6 +98,16 @@ export type Failure =
   | { readonly reason: 'forbidden'; readonly user: string; readonly access: Access }
   /** An `Impersonate-*` header that Kubernetes does not define. */
   | { readonly reason: 'impersonation_unknown'; readonly header: string }
+  /** The caller may mint in the team, but the ConfigMap of a block forbids it. */
+  | {
+      readonly reason: 'person_blocked'
+      readonly name: string
+      readonly person: string
+      readonly namespace: string
+      readonly configMap: string
+      readonly by?: string | undefined
+      readonly at?: string | undefined
+    }
   // What it was asked about.
   | { readonly reason: 'credential_not_found'; readonly name: string; readonly why?: string }
   | { readonly reason: 'account_invalid'; readonly name: string; readonly causes: readonly Cause[] }
@@ -125,6 +137,7 @@ export type Failure =
     }
   | { readonly reason: 'no_free_slot'; readonly name: string; readonly why: string }
   | { readonly reason: 'delivery_mismatch'; readonly name: string; readonly message: string }
+  | { readonly reason: 'end_date_passed'; readonly name: string; readonly notAfter: string }
   | { readonly reason: 'expiry_unavailable'; readonly name: string; readonly why: string }
   | { readonly reason: 'secret_terminating'; readonly name: string; readonly secret: string }
   | { readonly reason: 'secret_immutable'; readonly name: string; readonly secret: string }
@@ -171,4 +184,6 @@ export type Failure =
       readonly dryRun: boolean
     }
   | { readonly reason: 'outcome_unknown'; readonly name: string; readonly leftoverDeleted: boolean }
+  /** A team member's password is stored, but the member may have been blocked during the request. */
+  | { readonly reason: 'password_withheld'; readonly name: string }
   | { readonly reason: 'caller_gone' }

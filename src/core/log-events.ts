@@ -3,6 +3,7 @@ export type LogEvent =
   | 'access_review_error'
   | 'account_secret'
   | 'account_set'
+  | 'account_set_deleted'
   | 'admission'
   | 'admission_listening'
   | 'adoption_failed'

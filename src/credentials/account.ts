@@ -45,6 +45,6 @@ export interface UseCheck {
   readonly noEffect?: string
 }
 
-/** The Secret whose annotations set the maximum TTL and whether minting requires a reason. */
+/** The Secret whose annotations set the maximum TTL, the end date and whether minting requires a reason. */
 export const secretWithRules = ({ member, existing }: Account): Secret | undefined =>
   member?.teamSecret ?? (existing.is === 'ours' ? existing.secret : undefined)

@@ -2,7 +2,7 @@
  * The interface that each kind of server implements for `access` and `createDatabase`. A *preparation* is the background
  * work that creates the application's databases and, on PostgreSQL, the level roles and their grants.
  */
-import type { Access } from '../k8s/crds/account-set.ts'
+import type { Access, UserStatus } from '../k8s/crds/account-set.ts'
 import type { Repair } from './database.ts'
 import type { LevelPrivileges } from './desired-user.ts'
 import type { Endpoint } from './endpoint.ts'
@@ -22,6 +22,11 @@ export interface DesiredAccess {
   readonly roles: readonly string[]
   /** The roles that the entries with each access level add in `memberOf`. */
   readonly memberOf: Readonly<Record<Exclude<Access, 'owner'>, readonly string[]>>
+  /**
+   * What the entries outside teams use: whether one has `read`, and their roles in `role` and `memberOf`. The server cannot
+   * show this yet, because their users may get these roles only after the preparation.
+   */
+  readonly ofEntries: { readonly hasRead: boolean; readonly roles: readonly string[] }
 }
 
 export const databasesOf = ({ database, additionalDatabases }: DesiredAccess): readonly string[] => [
@@ -82,6 +87,9 @@ export interface FoundAccess {
   readonly levels: Readonly<Record<Access, FoundLevel>>
 }
 
+/** A kind of object through which an access level can exceed its limits on PostgreSQL. */
+export type Bypass = NonNullable<UserStatus['bypasses']>[number]
+
 /** What a preparation has found in the database for one access level. */
 export interface LevelReport {
   /** Why the accounts with this access level cannot do their work, and what to do. */
@@ -89,6 +97,8 @@ export interface LevelReport {
   readonly warnings: readonly string[]
   /** What the access level cannot read or write. Unlike the warnings, this is shown to the people who mint its passwords. */
   readonly missingRights?: readonly string[] | undefined
+  /** The reasons for those of the `warnings` that are about a bypass. */
+  readonly bypasses?: readonly Bypass[] | undefined
   /** Warnings for individual users of the access level, by username. */
   readonly warningsOfUsers?: ReadonlyMap<string, string> | undefined
   /**

@@ -20,7 +20,8 @@ export type Change =
   | { readonly do: 'removeLifetime' }
   /** MySQL and MariaDB: removes REQUIRE SSL. */
   | { readonly do: 'allowPlaintext' }
-  | { readonly do: 'writeMarker'; readonly marker: OwnershipMarker }
+  /** With `validUntil`, PostgreSQL also gets that expiry time for the current password, in the same transaction. */
+  | { readonly do: 'writeMarker'; readonly marker: OwnershipMarker; readonly validUntil?: number }
   | {
       readonly do: 'grant' | 'revokePrivileges'
       readonly privileges: readonly Privilege[]

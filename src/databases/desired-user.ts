@@ -20,6 +20,8 @@ export interface Revocation extends Moment {
   readonly id: string
   /** The history has no entry for this revocation, as for a removed account. Its time is when the operator applies it. */
   readonly isUndated?: true
+  /** The AccountSet was deleted. */
+  readonly isDeletion?: true
 }
 
 /** The password state that an account should have on the server. Never log or show this: it has the verifier. */
@@ -30,7 +32,13 @@ export type DesiredPassword =
    */
   | { readonly is: 'notIssued' }
   /** The password was revoked or has expired, or its account has been removed from the spec. */
-  | { readonly is: 'revoked'; readonly id: string; readonly revocation?: Revocation | undefined }
+  | {
+      readonly is: 'revoked'
+      readonly id: string
+      readonly revocation?: Revocation | undefined
+      /** The Secret does not record this revocation, because an end date has caused it. See `end-date.ts`. */
+      readonly isExpired?: true
+    }
   | {
       readonly is: 'live'
       /** Differs for each verifier. */
@@ -133,6 +141,8 @@ export interface DesiredUser extends PrivilegeSpec, LevelPrivileges, Pick<Accoun
    * users of the entry.
    */
   readonly rotates?: 'oneUser' | 'twoUsers' | undefined
+  /** The end date of its entry or team, in UTC. */
+  readonly notAfter?: string
   /** The other user of its entry, if that has two. */
   readonly partner?: string
   /** If this is absent, the user's TLS settings stay as they are. */
@@ -145,6 +155,8 @@ export interface DesiredUser extends PrivilegeSpec, LevelPrivileges, Pick<Accoun
   readonly appliedVersion?: string | undefined
   /** The user has no Secret any more, and an earlier reconciliation has finished revoking it. */
   readonly wasRevoked?: true
+  /** For a revoked team member: a missing user is not created again. See `mayStayDropped` in `teams/members.ts`. */
+  readonly mayStayDropped?: true
   /** For a team member: the time to store in the ownership marker together with a new password, in milliseconds. */
   readonly requestedAt?: number
   /**

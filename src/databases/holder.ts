@@ -47,9 +47,10 @@ export interface Verdict {
 export function judgeClaim(claim: Claim, server: HostAndPort, markers: readonly OwnershipMarker[]): Verdict {
   const [holders = []] = markers.map(({ clusters = [] }) => clusters).sort(compareHolders)
   const { id, last } = claim
+  const isOwn = holders.length > 0 ? holders[0] === id : hasEvidence(claim, markers)
+  if (claim.isDeleted) return { is: isOwn && !claim.wasStopped ? 'holds' : 'stops', holders }
   if (id === undefined) return { is: mayGoOnWithoutId(claim, markers, holders) ? 'holds' : 'stops', holders }
 
-  const isOwn = holders.length > 0 ? holders[0] === id : hasEvidence(claim, markers)
   const hasHeld = holders.includes(id)
   // A take-over would have kept this cluster in the list, so these markers come from a backup or from another server.
   const isRestored = !hasHeld && last?.heldAt === toServerAddress(server)

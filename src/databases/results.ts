@@ -45,8 +45,10 @@ export type AccountResult = Partial<
     | 'warnings'
     | 'hasOtherPassword'
     | 'hasStalePassword'
+    | 'isEndedByDeletion'
     | 'hasRetiredPassword'
     | 'afterRevoke'
+    | 'expiredAt'
   >
 >
 
@@ -60,14 +62,14 @@ export interface UserResult extends Omit<UserStatus, 'credential'>, Pick<Desired
   readonly leftBehind?: string
   /** The account has been removed from the spec, and the operator has not touched its user. */
   readonly isLeftAlone?: true
-  /** The database has not been inspected yet, so `warnings` and `missingRights` lack what that would find. */
+  /** The database has not been inspected yet, so `warnings`, `missingRights` and `bypasses` lack what that would find. */
   readonly awaitsInspection?: true
 }
 
 /** The result for a team: the problems that would affect each of its members. */
 export type TeamResult = Pick<
   UserResult,
-  'state' | 'message' | 'warnings' | 'missingRights' | 'keepsSessions' | 'awaitsInspection'
+  'state' | 'message' | 'warnings' | 'missingRights' | 'bypasses' | 'keepsSessions' | 'awaitsInspection'
 >
 
 /** Why the whole server cannot be used. The message is safe to show, and says what to do. */

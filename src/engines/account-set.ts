@@ -3,7 +3,7 @@ import type { Failure } from '../core/failure.ts'
 import { textAt } from '../core/json.ts'
 import { adviseOnPooler } from '../core/pooler.ts'
 import { NAMED, oncePerList, oncePerObject, read, type Shaped } from '../core/shape.ts'
-import { STALE_PASSWORD } from '../core/stale-password.ts'
+import { ENDED_BY_DELETION, STALE_PASSWORD } from '../core/stale-password.ts'
 import { describeUnchecked, UNLISTED_REPLICAS } from '../core/unchecked-replicas.ts'
 import {
   ACCOUNT_SET_API_VERSION,
@@ -18,6 +18,7 @@ import {
   TEAM_STATUS,
   USER_STATUS,
 } from '../k8s/crds/generated/account-set-shapes.ts'
+import { withEndDate } from './account-set-end-dates.ts'
 import {
   applied,
   cannotWork,
@@ -85,10 +86,18 @@ const indexTeam = (team: Shaped<typeof TEAM_STATUS>) => ({
   ...team,
   applied: new Set(team.appliedVersions.split(' ').filter(Boolean)),
   stale: new Set(team.staleVersions.split(' ').filter(Boolean)),
+  ended: new Set(team.endedByDeletionVersions.split(' ').filter(Boolean)),
   unchecked: new Set(team.uncheckedVersions.split(' ').filter(Boolean)),
 })
 
 type Team = ReturnType<typeof indexTeam>
+
+const ENDED = {
+  state: 'Applied',
+  message: ENDED_BY_DELETION,
+  hasStalePassword: true,
+  isEndedByDeletion: true,
+}
 
 /** The equivalent of a row in `status.users` for the Secret of a team or a team member. */
 function findInTeam(team: Team | undefined, { secretName, resourceVersion }: Stored): User | undefined {
@@ -101,6 +110,7 @@ function findInTeam(team: Team | undefined, { secretName, resourceVersion }: Sto
   const current = { secretVersion: resourceVersion, uncheckedReplicas }
   if (team.applied.has(resourceVersion))
     return read(USER_STATUS, { ...current, state: 'Applied', missingRights, keepsSessions })
+  if (team.ended.has(resourceVersion)) return read(USER_STATUS, { ...current, ...ENDED })
   if (team.stale.has(resourceVersion))
     return read(USER_STATUS, { ...current, state: 'Failed', message: STALE_PASSWORD, hasStalePassword: true })
   const row = team.unapplied.find(({ credential }) => secretName === `${credential}.account`)
@@ -131,12 +141,16 @@ export const accountSet: Engine = {
     const lostRead = objects.failures?.find(({ reason }) => reason !== 'kube_forbidden')
     if (lostRead) return [judgeUnread(stored, lostRead)]
     if (!found) return [judgeAbsent(stored, objects.areListsComplete?.() === true)]
-    const ofUser = withUnlistedReplicas(judgeStatus(who, found, stored), found, stored)
-    const report = { ...ofUser.report, ...findLastingFacts(found, stored) }
-    const verdict = withClientHost({ ...ofUser, report }, found, stored)
-    const obstacle = verdict.status === 'False' && findObstacle(found, stored)
-    return [obstacle ? { ...verdict, obstacle: `${qualify(stored)} ${obstacle}` } : verdict]
+    return [withEndDate(object, stored, (current) => judgeFound(who, found, current))]
   },
+}
+
+function judgeFound(who: string, found: Status, stored: Stored): EngineVerdict {
+  const ofUser = withUnlistedReplicas(judgeStatus(who, found, stored), found, stored)
+  const report = { ...ofUser.report, ...findLastingFacts(found, stored) }
+  const verdict = withClientHost({ ...ofUser, report }, found, stored)
+  const obstacle = verdict.status === 'False' && findObstacle(found, stored)
+  return obstacle ? { ...verdict, obstacle: `${qualify(stored)} ${obstacle}` } : verdict
 }
 
 const qualify = ({ namespace, accountSet }: Stored): string => `AccountSet ${namespace}/${accountSet}`
@@ -231,7 +245,8 @@ function findLastingFacts(found: Status, stored: Stored): DatabaseReport {
     ...(!found.listedSecrets.has(entrySecret) && { isRemoved: true }),
     ...((team ?? user)?.keepsSessions && { keepsSessions: true }),
     ...(user?.staysLocked && { staysLocked: true }),
-    ...(ownTeam && { reportedMembers: ownTeam.applied.size + ownTeam.unapplied.length }),
+    ...(user?.hasOtherPassword && stored.value === '' && { hasOtherPassword: true }),
+    ...(ownTeam && { reportedMembers: ownTeam.applied.size + ownTeam.ended.size + ownTeam.unapplied.length }),
     ...(ownTeam?.mayHaveLostMembers && { mayHaveLostMembers: true }),
   }
 }
@@ -287,7 +302,11 @@ function judgeUser(who: string, user: User, { value, isRevoked }: Stored): Engin
   if (user.hasStalePassword) {
     // A Login needs the sessions and `hasOtherPassword` to replace the password without locking out pods that have a
     // newer one.
-    const report = { ...counted, ...(hasOtherPassword && { hasOtherPassword }) }
+    const report = {
+      ...counted,
+      ...(hasOtherPassword && { hasOtherPassword }),
+      ...(user.isEndedByDeletion && { isEndedByDeletion: true as const }),
+    }
     return { ...cannotWork(`${who} reports: ${message}`), reason: 'Stale', report }
   }
   // This report is about the current value, and the operator reports a user as Failed only if a person must act.
@@ -307,7 +326,7 @@ function judgeUser(who: string, user: User, { value, isRevoked }: Stored): Engin
   if (value !== '') return { ...applied(who, isRevoked ? describeRevoke(user) : undefined), report }
   return hasOtherPassword
     ? {
-        ...unknown('NoPassword', 'the user still has a password from elsewhere'),
+        ...unknown('NoPassword', 'the user still has a password that its Secret does not have'),
         report: { ...report, hasOtherPassword },
       }
     : unknown('NoPassword', 'no password has been minted yet')

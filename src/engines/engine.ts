@@ -205,6 +205,8 @@ export interface EngineVerdict {
 export interface DatabaseReport {
   /** Set if the user can log in with a password that the Secret does not have. */
   readonly hasOtherPassword?: true
+  /** Set if the password is stale because its AccountSet was deleted. */
+  readonly isEndedByDeletion?: true
   /** What the user's access level cannot read or write. */
   readonly missingRights?: string
   /** How the user differs from the other user of its entry. */
@@ -231,6 +233,10 @@ export interface DatabaseReport {
   readonly mayHaveLostMembers?: true
   /** Set if the change is not applied, and the status has no room to show whether it has failed. */
   readonly mayHaveFailed?: true
+  /** The end date of the account's team. An entry's is in its own Secret. */
+  readonly notAfter?: string
+  /** When the operator ended the Secret's password because of an end date. */
+  readonly expiredAt?: string
   /** The AccountSet's `spec.server.clientHost`, which may be a connection pooler. */
   readonly clientHost?: string
   readonly sessions?: {

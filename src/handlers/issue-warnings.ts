@@ -1,6 +1,7 @@
 /** Warnings for the response to a mint or revoke request, in addition to those from the write itself. */
 import { SESSIONS_STAY } from '../core/kept-sessions.ts'
 import type { Notice, Warning } from '../core/notice.ts'
+import { describeSlotsInUse } from '../core/slots-in-use.ts'
 import { timeLimit, whenAborted } from '../core/time-limit.ts'
 import { UNLISTED_REPLICAS } from '../core/unchecked-replicas.ts'
 import type { Account, Target, UseCheck } from '../credentials/account.ts'
@@ -60,8 +61,7 @@ export async function warnOfSlotsInUse(
   const slots = await listSlots(kube.listCachedSecrets, member, { signal }).finally(clear)
   const inUse = slots.ok ? slots.value.filter((slot) => findRelease(slot) === undefined) : []
   if (inUse.length === 0) return []
-  const message = `your parallel passwords in this team were not revoked (${inUse.length} in use): each lasts until its job revokes it by its id (--id, or spec.preconditions.id), or until it expires. An administrator can revoke them with "kubectl revoke --person USER"`
-  return [{ reason: 'SlotsInUse', message }]
+  return [{ reason: 'SlotsInUse', message: describeSlotsInUse('your', inUse.length) }]
 }
 
 /**

@@ -15,6 +15,7 @@ import { readAccount } from '../credentials/find/find-account.ts'
 import { readAddress } from '../credentials/secret/address.ts'
 import { readTls } from '../credentials/secret/tls.ts'
 import { readTunnel } from '../credentials/secret/tunnel.ts'
+import { recheckBlock } from '../credentials/team/check-block.ts'
 import { chooseMember } from '../credentials/team/choose-member.ts'
 import { readPerson } from '../credentials/team/secrets.ts'
 import type { WaitResult } from '../credentials/view/wait.ts'
@@ -88,7 +89,8 @@ const issueHandler =
     const admitted = await admit(services, c, operation)
     if (!admitted.ok) return reject(c, admitted.failure)
 
-    const issued = await replacePassword(services, c, admitted.value)
+    const written = await replacePassword(services, c, admitted.value)
+    const issued = await withholdIfBlocked(services, c, admitted.value, written, startedAt)
     if (!issued.ok) return reject(c, issued.failure)
 
     const { dryRun, waitMs } = admitted.value.request
@@ -123,7 +125,7 @@ async function admit(services: Services, c: Context<Env>, operation: Operation):
   const subresource = operation.toLowerCase()
   const signal = c.get('signal')
   const read = ({ preconditions: { id }, isParallel }: CredentialRequest) => {
-    const choice = { person: c.get('caller').username, id, isParallel, signal }
+    const choice = { person: c.get('caller').username, id, isParallel, isMint: !isRevoke, signal }
     const resolveTeam = (secret: StoredSecret | undefined) => chooseMember(services, secret, choice)
     return readAccount(services, target, { signal, isRevoke, resolveTeam })
   }
@@ -189,6 +191,19 @@ async function replacePassword(
   addLogFields(c, { expiresAt, noEffect })
   engines.written({ namespace: target.namespace, secretName: secret.metadata.name, at: issuedAt })
   return issued
+}
+
+/** Turns a team member's new password into a failure if they may have been blocked since the request started. */
+async function withholdIfBlocked(
+  services: Services,
+  c: Context<Env>,
+  { account: { member } }: Admitted,
+  written: Result<Written>,
+  startedAt: number,
+): Promise<Result<Written>> {
+  if (!member || !written.ok || written.value.password === undefined) return written
+  const allowed = await recheckBlock(services, member, startedAt, { signal: c.get('writeSignal') })
+  return allowed.ok ? written : allowed
 }
 
 const addLogFields = (c: Context<Env>, fields: object): void =>

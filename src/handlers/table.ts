@@ -2,6 +2,7 @@
  * Defines the columns and rows that `kubectl get credentials` prints. `presentation.ts` uses them when a client asks
  * for a Table.
  */
+import { describeOrigin, findExpiry } from '../core/expired.ts'
 import { andMore } from '../core/lists.ts'
 import { cutBytes } from '../core/text.ts'
 import type { CredentialView } from '../credentials/view/view.ts'
@@ -24,7 +25,7 @@ const COLUMNS = [
   { name: 'By', description: 'Who changed the password last', ...WIDE },
   // New columns go last, so that the others keep their positions for scripts.
   { name: 'Applied', description: 'Whether the engine has the password' },
-  { name: 'Expires', description: 'When the password is revoked', ...WIDE },
+  { name: 'Expires', description: 'When the password expires, or has expired', ...WIDE },
 ].map((column) => ({ type: 'string', format: '', priority: 0, ...column }))
 
 interface TableOptions {
@@ -55,14 +56,16 @@ export function tableWarnings(views: readonly CredentialView[]): readonly string
   return more > 0 ? [...all.slice(0, MAX_WARNINGS), `${andMore(more)}: see status.password.message`] : all
 }
 
-function cellsOf({ metadata, spec, status }: CredentialView, now: number): readonly string[] {
-  const { at = '<none>', by = '<none>', expiresAt = '<none>' } = status.password
+function cellsOf(view: CredentialView, now: number): readonly string[] {
+  const { metadata, spec, status } = view
+  const { at = '<none>', by = '<none>' } = status.password
+  const expiresAt = findExpiry(view) ?? status.password.expiresAt ?? '<none>'
   const age = ageOf(metadata.creationTimestamp, now)
   const { name, kind } = applicationOf(spec)
   // A team has neither a user nor a password. Each of its members has a row.
   const isTeam = spec.team !== undefined && spec.person === undefined
   const user = isTeam ? '<team>' : spec.user
-  const origin = isTeam ? 'PerPerson' : status.password.origin
+  const origin = isTeam ? 'PerPerson' : describeOrigin(view)
   return [metadata.name, name, user, origin, age, kind, at, by, appliedIn(status, isTeam), expiresAt]
 }
 

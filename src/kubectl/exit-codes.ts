@@ -185,6 +185,8 @@ function hintFor(failure: ClientFailure, attempt: Attempt): string | undefined {
     return attempt.server
       ? `Check the path in --server. If the server has another API group than ${group}, name it with --group.`
       : `The server does not serve ${group}: name its API group with --group.`
+  // No permission is missing, and the message says what to do.
+  if (failure.failureCode === 'PersonBlocked') return undefined
   // These are kube-apiserver's words, which come without a code. They match every impersonation verb of KEP-5284.
   if (failure.code === 403 && failure.message.includes(' cannot impersonate')) {
     return 'RBAC has to let you impersonate them: the verb "impersonate" on users, and on any groups, uids and extras that you name.'

@@ -112,7 +112,11 @@ const sharedFlags: readonly Flag[] = [
 ]
 
 const mintFlags: readonly Flag[] = [
-  { name: 'ttl', value: 'TIME', help: 'revoke the password after this duration, such as 1h (minimum: 10s)' },
+  {
+    name: 'ttl',
+    value: 'TIME',
+    help: 'revoke the password after this duration, such as 1h or 3d (minimum: 10s)',
+  },
   { name: 'parallel', help: 'in a team, get a separate user and leave your other passwords valid' },
   {
     name: 'to-file',
@@ -148,6 +152,7 @@ const mintFlags: readonly Flag[] = [
 const revokeFlags: readonly Flag[] = [
   { name: 'id', value: 'ID', help: 'revoke only the password with this id, such as a parallel password' },
   { name: 'person', value: 'USER', help: 'revoke all passwords of this Kubernetes user (replaces NAME)' },
+  { name: 'block', help: 'with --person, also keep that user from minting in teams' },
   { name: 'all-namespaces', short: 'A', help: 'with --person, search all namespaces' },
   { name: 'everyone', help: 'revoke the passwords of all members of the team NAME, not only your own' },
 ]

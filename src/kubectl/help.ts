@@ -127,7 +127,7 @@ The password is replaced with a random one that is never displayed. To restore a
 
 Usage:
   kubectl revoke NAME [options]
-  kubectl revoke --person USER [options]
+  kubectl revoke --person USER [--block] [options]
   kubectl revoke --everyone TEAM [options]
 
   Flags must follow "revoke", because kubectl does not accept flags before a plugin name.
@@ -136,8 +136,8 @@ Examples:
   # Revoke your own password in a team, and wait until the database has applied that
   kubectl revoke -n db orders.analysts
 
-  # Offboard a person by revoking the passwords of their own accounts and any others that they minted
-  kubectl revoke -A --person jane@example.org --reason "left the company"
+  # Offboard a person: block them in teams, and revoke their own passwords and any others that they minted
+  kubectl revoke -A --person jane@example.org --block --reason "left the company"
 
   # Revoke the passwords of all members of a team, for example after a leak
   kubectl revoke -n db --everyone orders.analysts
@@ -187,12 +187,22 @@ Using --person or --everyone:
   remaining passwords, reports each one that might still be valid, and exits with the lowest exit code among
   the failures. If no Credential refers to the person or team, it exits with code 4.
 
-  A person who still has permission to mint can obtain a new password. If someone else has replaced a password
-  that the person minted, --person warns that the person might still have an open session.
+  If someone else has replaced a password that the person minted, --person warns that the person might still
+  have an open session.
 
   Accounts that are already revoked are revoked again, in case a user was unlocked manually. Passwords that
   are minted during the wait are revoked too. If a member's Secret was deleted, the plugin also waits until
   the operator has locked that user. With --wait=0, it does none of this.
+
+Using --block:
+  A person can mint again for as long as their token or certificate carries the group of a team. --block first
+  creates a ConfigMap in each namespace that has a team, and prints the command that deletes it. While it
+  exists, that username cannot mint in any team of the namespace. Other accounts and impersonation are not
+  covered. A name that no Credential refers to is blocked too, although the plugin exits with code 4.
+
+  This requires permission to create ConfigMaps. With --server, the plugin must also be able to confirm that
+  the kubeconfig names the same cluster. If a block cannot be created, the plugin still revokes the passwords,
+  and then fails.
 `
 
 const SERVER = `

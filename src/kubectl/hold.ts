@@ -3,6 +3,7 @@ import { once } from 'node:events'
 import type { Credential, Issued } from '../client/client.ts'
 import { toClientTls } from '../core/client-tls.ts'
 import { codeOf } from '../core/error-code.ts'
+import { findExpiry } from '../core/expired.ts'
 import { parseServerAddress } from '../core/server-address.ts'
 import { visible } from '../core/text.ts'
 import type { TlsWithFile } from '../core/tls-options.ts'
@@ -108,12 +109,15 @@ function checkAtConnections(status: Issued['status'], { tunnel, read, say, signa
 }
 
 /**
- * Describes who has revoked or replaced the minted password. Returns undefined if it is still current, if an id is
+ * Describes how the minted password has ended. Returns undefined if it is still current, if an id is
  * missing, or if the team's name now refers to another account.
  */
 function describeEnding(minted: Issued['status'], now: Credential): string | undefined {
   const { id, origin, by = 'somebody' } = now.status.password
   const hasOtherPassword = id !== undefined && minted.id !== undefined && id !== minted.id
-  if (!hasOtherPassword || describeNameChange(minted, now)) return undefined
+  if (describeNameChange(minted, now)) return undefined
+  const expiredAt = findExpiry(now)
+  if (expiredAt) return `The password expired at ${expiredAt}`
+  if (!hasOtherPassword) return undefined
   return `The password has been ${origin === 'Revoked' ? 'revoked' : 'replaced'} by ${by}`
 }

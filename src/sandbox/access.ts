@@ -4,6 +4,7 @@
  */
 import type { Access } from '../core/failure.ts'
 import { type Json, own, textAt, textsOf } from '../core/json.ts'
+import { isSubject, matchesAction, namesInRule } from '../k8s/rbac.ts'
 import { CLUSTER_ROLE_BINDINGS, CLUSTER_ROLES, ROLE_BINDINGS, ROLES } from './objects.ts'
 import { badRequest, forbidden, invalid } from './status.ts'
 import type { Store } from './store.ts'
@@ -81,24 +82,7 @@ function isAllowed(store: Store, user: User, access: Partial<Access>): boolean {
 
 const itemsOf = (value: unknown): readonly Json[] => (Array.isArray(value) ? value : [])
 
-function isSubject(
-  { kind, name, namespace }: Json,
-  { username, groups }: User,
-  bindingNamespace: string,
-): boolean {
-  if (kind === 'Group') return groups.includes(String(name))
-  if (kind === 'User') return username === name
-  return (
-    kind === 'ServiceAccount' && username === `system:serviceaccount:${namespace || bindingNamespace}:${name}`
-  )
-}
-
-function permits(rule: Json, { verb, group, resource, subresource, name = '' }: Partial<Access>): boolean {
-  const has = (field: string, value = '') =>
-    textsOf(rule[field]).some((each) => each === '*' || each === value)
-  const names = textsOf(rule.resourceNames)
-  if (!has('verbs', verb) || !has('apiGroups', group) || (names.length > 0 && !names.includes(name)))
-    return false
-  if (!subresource) return has('resources', resource)
-  return has('resources', `${resource}/${subresource}`) || has('resources', `*/${subresource}`)
+function permits(rule: Json, access: Partial<Access>): boolean {
+  const names = namesInRule(rule)
+  return matchesAction(rule, access) && (names.length === 0 || names.includes(access.name ?? ''))
 }

@@ -7,6 +7,7 @@ import { parseHttpDate } from '../core/text.ts'
 import { DELIVERY_API } from '../core/web-ui.ts'
 import type { AccountSet } from '../k8s/crds/account-set.ts'
 import type { Login } from '../k8s/crds/login.ts'
+import type { Verb } from './issue/request.ts'
 
 export type Api = ReturnType<typeof createApi>
 
@@ -22,6 +23,8 @@ interface ApiOptions {
 const PAGE_SIZE = 500
 /** The time limit of a call. It is longer than any request timeout of the mint service. */
 const TIME_LIMIT_MS = 60_000
+/** The time limit of a dry run, for which a button waits. */
+const DRY_RUN_LIMIT_MS = 5000
 /**
  * The difference from the server's clock that is ignored, because the Date header has one-second resolution and is
  * delayed by the network.
@@ -73,6 +76,8 @@ export function createApi({ baseUrl, group, token, ...browser }: ApiOptions) {
     credentials: reader<Credential>(`${group}/v1alpha1`, 'Credential'),
     logins: reader<Login>(DELIVERY_API, 'Login'),
     accountSets: reader<AccountSet>(DELIVERY_API, 'AccountSet'),
+    dryRun: (verb: Verb, address: Address) =>
+      client[verb](address, { dryRun: true, signal: AbortSignal.timeout(DRY_RUN_LIMIT_MS) }),
     mint: (shown: Credential, expirationSeconds: number | undefined, reason?: string) =>
       client.mint(shown.metadata, { ...guarded(shown), expirationSeconds, reason }),
     revoke: (shown: Credential, reason?: string) =>

@@ -2,25 +2,24 @@
  * The root component of the web UI. It keeps the route in the URL's query, creates the API client, and chooses the
  * view. Only a sandbox has a `token`, which is that of the user selected in the header.
  */
-import { useEffect, useMemo, useState } from 'hono/jsx/dom'
+import { useMemo } from 'hono/jsx/dom'
 import type { WebUiSettings } from '../core/web-ui.ts'
 import { Account } from './accounts/account.tsx'
 import { AccountList } from './accounts/list.tsx'
-import { NO_SELECTION } from './accounts/select.ts'
 import { createApi } from './api.ts'
 import { WebUiContext } from './context.ts'
 import { AccountSetDetails, AccountSetList } from './delivery/account-sets.tsx'
 import { LoginDetails, LoginList } from './delivery/logins.tsx'
 import { Header } from './header.tsx'
+import { useNavigation } from './navigation.ts'
 import { Empty } from './parts/states.tsx'
-import { formatRoute, isValidRoute, parseRoute, type Route } from './route.ts'
+import { formatRoute, isValidRoute } from './route.ts'
 
 export function App({ settings }: { readonly settings: WebUiSettings }) {
   const { caller, group } = settings
-  const [route, navigate] = useRoute(settings.namespace)
-  const [token, setToken] = useState(caller.from === 'sandbox' ? caller.users[0]?.token : undefined)
-  // Kept here so that the selection survives navigating to an account and back.
-  const [selection, setSelection] = useState(NO_SELECTION)
+  const { route, navigate, selection, select, user, chooseUser } = useNavigation(settings.namespace)
+  const users = caller.from === 'sandbox' ? caller.users : []
+  const token = (users.find((each) => each.token === user) ?? users[0])?.token
   const webUi = useMemo(() => {
     const baseUrl = new URL('..', location.href).href.replace(/\/$/, '')
     const api = createApi({ baseUrl, group, token, fetch: (request) => fetch(request), now: Date.now })
@@ -39,7 +38,7 @@ export function App({ settings }: { readonly settings: WebUiSettings }) {
     }
     if (section === 'accounts' && name) return <Account namespace={namespace} name={name} />
     if (section === 'accounts')
-      return <AccountList namespace={namespace} selection={selection} onSelect={setSelection} />
+      return <AccountList namespace={namespace} selection={selection} onSelect={select} />
     if (!webUi.showsDelivery) {
       return (
         <Empty title="Logins and AccountSets are not available here" level={1}>
@@ -59,32 +58,10 @@ export function App({ settings }: { readonly settings: WebUiSettings }) {
   // Changing the key discards the old view and its state, including any password in a dialog.
   return (
     <WebUiContext.Provider value={webUi}>
-      <Header route={route} onToken={setToken} />
+      <Header route={route} token={token} onToken={chooseUser} />
       <main tabIndex={-1}>
         <div key={`${token} ${formatRoute(route)}`}>{chooseView()}</div>
       </main>
     </WebUiContext.Provider>
   )
-}
-
-function useRoute(firstNamespace: string | undefined): readonly [Route, (route: Route) => void] {
-  const read = () => parseRoute(location.search, firstNamespace)
-  const [route, setRoute] = useState(read)
-  useEffect(() => {
-    const follow = () => setRoute(read())
-    addEventListener('popstate', follow)
-    return () => removeEventListener('popstate', follow)
-  }, [])
-  useEffect(() => {
-    document.title = route.name ? `${route.name} · mintonce` : 'mintonce'
-  }, [route.name])
-
-  function navigate(next: Route): void {
-    if (formatRoute(next) !== location.search) history.pushState(null, '', formatRoute(next))
-    setRoute(next)
-    scrollTo(0, 0)
-    // The link that had the focus is gone.
-    document.querySelector('main')?.focus({ preventScroll: true })
-  }
-  return [route, navigate]
 }

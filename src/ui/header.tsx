@@ -14,10 +14,12 @@ const SECTIONS = [
 
 interface HeaderProps {
   readonly route: Route
+  /** The token of the chosen sandbox user. */
+  readonly token: string | undefined
   readonly onToken: (token: string) => void
 }
 
-export function Header({ route, onToken }: HeaderProps) {
+export function Header({ route, token: chosen, onToken }: HeaderProps) {
   const { settings, showsDelivery } = useWebUi()
   const { caller } = settings
   return (
@@ -55,7 +57,7 @@ export function Header({ route, onToken }: HeaderProps) {
           Sandbox user
           <select onChange={({ target }) => onToken((target as HTMLSelectElement).value)}>
             {caller.users.map(({ token, label }) => (
-              <option key={token} value={token}>
+              <option key={token} value={token} selected={token === chosen}>
                 {label}
               </option>
             ))}

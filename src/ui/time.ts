@@ -40,6 +40,17 @@ export function countdown(seconds: number): string {
   return `${Math.floor(seconds / HOUR)}:${part(seconds / MINUTE)}:${part(seconds)}`
 }
 
-/** Formats a timestamp in the viewer's time zone. */
-export const absolute = (timestamp: string): string =>
-  new Date(timestamp).toLocaleString(undefined, { dateStyle: 'medium', timeStyle: 'short' })
+/** Formats a timestamp in the viewer's time zone, and names that zone. */
+export const absolute = (timestamp: string | number): string =>
+  new Date(timestamp).toLocaleString(undefined, {
+    year: 'numeric',
+    month: 'short',
+    day: 'numeric',
+    hour: 'numeric',
+    minute: '2-digit',
+    second: '2-digit',
+    timeZoneName: 'short',
+  })
+
+export const describeStale = (readAt: number): string =>
+  `This may be out of date. It shows the state of ${absolute(readAt)}.`

@@ -334,6 +334,7 @@ describe('behind oauth2-proxy', () => {
       const visit = await openLink(LI, link(TEAM))
       const { page, button, sees, writes } = visit
       await sees('You can view only your own account')
+      await button('Mint my password…').waitFor()
       expect(await page.getByRole('button').allTextContents()).toEqual(['Copy link', 'Mint my password…'])
       await button('Mint my password…').click()
       const refused = {

@@ -3,18 +3,20 @@ import { once } from 'node:events'
 import { readFile } from 'node:fs/promises'
 import { createServer, request as forward } from 'node:http'
 import type { AddressInfo } from 'node:net'
+import { setTimeout as sleep } from 'node:timers/promises'
 import { AxeBuilder } from '@axe-core/playwright'
 import type { Browser, Page } from 'playwright-core'
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest'
 import { createClient } from '../../src/client/client.ts'
 import { findBrokenWords } from '../support/browser/broken-words.ts'
 import { launchChromium } from '../support/browser/chromium.ts'
-import { listedNames, PATIENCE_MS, startVisit, type Visit } from '../support/browser/visit.ts'
+import { listedNames, MINT, PATIENCE_MS, startVisit, type Visit } from '../support/browser/visit.ts'
 import type { Anything } from '../support/kube.ts'
 import { type Served, serveCommand } from '../support/processes/cli.ts'
 import { AUTHORITIES } from '../support/samples/authorities.ts'
 
 const SOON = { timeout: PATIENCE_MS, interval: 100 }
+const STALE = 'This may be out of date'
 const API = '**/apis/**'
 
 let sandbox: Served
@@ -58,7 +60,7 @@ describe('the table', () => {
       'Changed outside',
       'Plaintext',
       'Works',
-      'Pending',
+      'May work',
       'Team',
     ])
       expect(await page.getByRole('table').textContent()).toContain(state)
@@ -81,8 +83,16 @@ describe('the table', () => {
     await expect.poll(names, SOON).toEqual(['orders.web-b', 'orders.web-a'])
     await button('Age ↑').click()
     await expect.poll(names, SOON).toEqual(['orders.web-a', 'orders.web-b'])
+    await page.reload()
+    await expect.poll(names, SOON).toEqual(['orders.web-a', 'orders.web-b'])
+    await page.getByRole('link', { name: 'orders.web-a' }).click()
+    await page.getByRole('link', { name: 'Accounts in shop' }).click()
+    expect(page.url()).toContain('search=WEB+orders&sort=age&order=descending')
     await page.getByLabel('Search accounts').fill('nothing')
     await sees('No matching accounts')
+    await page.getByLabel('Minimum age in days').fill('')
+    await page.getByLabel('Minimum age in days').pressSequentially('0.5')
+    await expect.poll(() => page.url(), SOON).toContain('days=0.5')
   })
 
   test('stays current, and keeps what the user is typing', async () => {
@@ -128,7 +138,7 @@ describe('the table', () => {
     await sees('13 accounts')
 
     await page.route(API, (route) => route.abort())
-    await sees('The data below may be out of date')
+    await sees(STALE)
     expect(await listedNames(page)).toHaveLength(13)
     await page.unroute(API)
 
@@ -185,7 +195,7 @@ describe('minting', () => {
 
   test("an account's TLS mode is in the URI, and its CA can be saved", async () => {
     const { page, button, copy } = await open(linkTo('orders.jane'))
-    await page.route('**/mint*', async (route) => {
+    await page.route(MINT, async (route) => {
       const response = await route.fetch()
       const json = await response.json()
       json.status.tls = { mode: 'verify-full', ca: AUTHORITIES.first }
@@ -216,7 +226,7 @@ describe('minting', () => {
   test('pressing Escape does not discard a pending response', async () => {
     const { page, button, sees } = await open(linkTo('orders.jane'))
     const { promise: released, resolve: release } = Promise.withResolvers<void>()
-    await page.route('**/mint*', (route) => released.then(() => route.continue()))
+    await page.route(MINT, (route) => released.then(() => route.continue()))
     await button('Mint…').click()
     await button('Mint').click()
     await button('Sending…').waitFor()
@@ -314,7 +324,7 @@ describe('minting', () => {
       const { method, headers, url } = request
       response.shouldKeepAlive = keepsAlive
       const passed = forward(`${sandbox.origin}${url}`, { method, headers }, (answer) => {
-        if (method === 'POST' && losses++ === 0) return void request.socket.destroy()
+        if (MINT.test(url ?? '') && losses++ === 0) return void request.socket.destroy()
         const { connection: _, ...kept } = answer.headers
         answer.pipe(response.writeHead(answer.statusCode ?? 500, kept))
       })
@@ -322,7 +332,9 @@ describe('minting', () => {
     })
     await once(proxy.listen(0, '127.0.0.1'), 'listening')
     onTestFinished(() => void proxy.close().closeAllConnections())
-    const mints = () => sandbox.output().match(/"credential":"orders.support".*"code":201/g)?.length ?? 0
+    const isMint = (line: string) =>
+      /"credential":"orders.support".*"code":201/.test(line) && !/dryRun/.test(line)
+    const mints = () => sandbox.output().split('\n').filter(isMint).length
     const before = mints()
 
     const { button, sees } = await open(
@@ -334,13 +346,13 @@ describe('minting', () => {
     await expect.poll(mints, SOON).toBe(before + 1)
   })
 
-  test('tells a read-only user which permission is missing', async () => {
+  test('is not offered to a read-only user, who learns which permission is missing', async () => {
     const { page, button, sees } = await open(linkTo('orders.reports'))
     await page.getByLabel('Sandbox user').selectOption('tenant-viewer')
-    await button('Mint…').click()
-    await button('Mint').click()
     await sees('You don’t have permission to mint this password')
     await sees('User "victor@example.org" cannot create resource "credentials/mint"')
+    await sees('You don’t have permission to revoke this password')
+    expect(await button('Mint…').or(button('Revoke…')).count()).toBe(0)
   })
 })
 
@@ -352,9 +364,11 @@ test("a member's first mint adds them to the people who have access", async () =
 
   await page.getByLabel('Sandbox user').selectOption('member')
   await sees('You can view only your own account')
+  await page.reload()
   await button('Mint my password…').click()
+  expect(await page.getByLabel('Sandbox user').inputValue()).toBe('member')
   await page.getByLabel('Reason (required)').fill('A first look')
-  await button('Mint').click()
+  await page.keyboard.press('Enter')
   expect(await copy('user')).toMatch(/^mia_analysts_/)
   await sees('The password works')
   await button('Done').click()
@@ -371,8 +385,12 @@ test("a Login's account cannot be minted, and leads to the steps of its rotation
   expect(await page.locator('[aria-current=step]').textContent()).toMatch(
     /application to switch.*deployment\/orders/s,
   )
+  await sees('mintonce rotate orders -n shop')
+  await sees('@monthly (UTC)')
   await expectAccessible(page)
-  await page.getByRole('link', { name: 'AccountSets' }).click()
+  await page.getByRole('link', { name: 'orders', exact: true }).click()
+  await sees('Admin Secret')
+  await page.getByRole('link', { name: 'AccountSets', exact: true }).click()
   await sees('cannot connect to billing.example.org:3306')
 })
 
@@ -485,4 +503,67 @@ test('revoking your own team password shows no warning', async () => {
   await button('Revoke').click()
   await sees('Revoked your password')
   expect(await page.getByRole('dialog').textContent()).not.toContain('kubectl revoke --everyone')
+})
+
+test('revoking a member warns of their parallel passwords', async () => {
+  const team = { namespace: 'shop', name: 'orders.analysts' }
+  for (const parallel of [false, true]) await asJane().mint(team, { reason: 'A job', parallel })
+  const { page, button, sees } = await open(linkTo(team.name))
+  await page.getByRole('link', { name: 'jane@example.org', exact: true }).click()
+  await button('Revoke…').click()
+  await button('Revoke').click()
+  await sees('parallel passwords in this team were not revoked (1 in use)')
+})
+
+test('shows the end date, and does not offer minting after it', async () => {
+  const { apiVersion, kind, metadata, spec, status } = await read('orders.ana')
+  const json = { apiVersion, kind, metadata, spec: { ...spec, notAfter: '2020-01-03T17:00:00Z' }, status }
+  const { page, button, sees } = await startVisit(browser, { timezoneId: 'UTC', locale: 'en-US' })
+  await page.route('**/credentials/orders.ana', (route) => route.fulfill({ json }))
+  await page.goto(linkTo('orders.ana'))
+  await sees(/Access to this account ended on Jan 3, 2020, 5:00:00\sPM UTC/)
+  await button('Revoke…').waitFor()
+  expect(await button('Mint…').count()).toBe(0)
+})
+
+test('never shows an old state as current: in a hidden tab, or after a read that hangs, fails or is slow', async () => {
+  const account = { namespace: 'shop', name: 'orders.reports' }
+  await asJane().mint(account)
+  const { page, button, sees } = await startVisit(browser)
+  const setHidden = (value: boolean) =>
+    page.evaluate(`Object.defineProperty(document, 'hidden', { value: ${value}, configurable: true })
+      document.dispatchEvent(new Event('visibilitychange'))`)
+  const [read, stale, works] = [
+    '**/credentials/orders.reports',
+    page.getByText(STALE),
+    page.getByText('Works'),
+  ]
+  await page.clock.install()
+  await page.goto(linkTo(account.name))
+  await works.waitFor()
+
+  // The tab returns after an hour, and its first read never gets a response.
+  await setHidden(true)
+  await page.clock.setSystemTime(Date.now() + 3_600_000)
+  await page.route(read, () => undefined)
+  await setHidden(false)
+  await stale.waitFor()
+  await expectAccessible(page)
+
+  await page.route(read, (route) => route.abort())
+  await button('Refresh').click()
+  await sees('Cannot connect to mintonce')
+  expect(await stale.count()).toBe(1)
+
+  // One read takes three seconds, and the password is revoked meanwhile.
+  let isFirst = true
+  await page.route(read, async (route) => {
+    if (!isFirst) return route.continue()
+    isFirst = false
+    const response = await route.fetch()
+    await Promise.all([asJane().revoke(account), sleep(3000)])
+    await route.fulfill({ response })
+  })
+  await page.getByText('Rejected').waitFor({ timeout: 30_000 })
+  await stale.waitFor({ state: 'detached' })
 })

@@ -3,6 +3,7 @@ import { IS_SOAK } from '../support/soak.ts'
 import type { Backend } from './backend.ts'
 import { access } from './suite/access.ts'
 import { applied, watches } from './suite/applied.ts'
+import { blocks } from './suite/blocks.ts'
 import { concurrency } from './suite/concurrency.ts'
 import { consent } from './suite/consent.ts'
 import { definitions } from './suite/definitions.ts'
@@ -76,6 +77,7 @@ function routes(context: Contract): void {
   reasons(context)
   teams(context)
   slots(context)
+  blocks(context)
 }
 
 /** How the function finds, reads and writes the objects behind a Credential. */

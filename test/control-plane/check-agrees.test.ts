@@ -39,7 +39,15 @@ const SPECS = {
         { name: 'web', access: 'owner', deliverTo: 'shop/orders' },
         { name: 'jane', username: 'Jane', users: 1, role: 'app', memberOf: ['a', 'b'], maxTTL: '8h' },
       ],
-      teams: [{ name: 'analysts', access: 'read', maxTTL: '1h30m', requireReason: true }],
+      teams: [
+        {
+          name: 'analysts',
+          access: 'read',
+          maxTTL: '1h30m',
+          requireReason: true,
+          notAfter: '2030-06-28T17:00:00Z',
+        },
+      ],
     },
     {
       server: {

@@ -35,7 +35,7 @@ function listPermissions({ roleRef, subjects, metadata: { namespace } }: Anythin
   })
 }
 
-test('docs/reference/permissions.md lists every permission that the overlay keeps, and the operator has only one', async () => {
+test('docs/reference/permissions.md lists every permission that the overlay keeps, and the operator has only two', async () => {
   const rows = rowsOf(
     await readPage('docs/reference/permissions.md#cluster-wide-permissions'),
     /`tokenreviews`/,
@@ -43,7 +43,11 @@ test('docs/reference/permissions.md lists every permission that the overlay keep
   const listed = rows.map(
     ([verbs, resource, object]) => `mintonce ${codesIn(verbs)} ${codesIn(resource)} ${codesIn(object)}`,
   )
-  const expected = [...listed, 'mintonce-operator get namespaces kube-system']
+  const expected = [
+    ...listed,
+    'mintonce-operator get namespaces kube-system',
+    'mintonce-operator get logins ',
+  ]
   expect(bindingsIn(confined).flatMap(listPermissions).toSorted()).toEqual(expected.toSorted())
 })
 

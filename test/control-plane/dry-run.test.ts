@@ -111,12 +111,14 @@ test.each([
   ...HELPERS.map((folder) => [folder, 'deploy/logins/chosen-namespaces']),
   ['deploy/operator', 'deploy/operator/chosen-namespaces'],
 ])(
-  '%s: %s omits only the cluster-wide permissions, except for the id of the cluster',
+  '%s: %s omits only the cluster-wide permissions, except for reading Logins and the id of the cluster',
   async (folder, component) => {
     const text = await buildOverlay({ resources: [folder], components: [component] }, plane)
     const all = objectsIn(await built(folder))
     const kept = all.filter(
-      ({ kind, metadata }) => kind !== 'ClusterRoleBinding' || metadata.name === 'mintonce:cluster-id',
+      ({ kind, metadata }) =>
+        kind !== 'ClusterRoleBinding' ||
+        ['mintonce:cluster-id', 'mintonce:operator:logins'].includes(metadata.name),
     )
     expect(objectsIn(text)).toEqual(kept)
   },

@@ -140,7 +140,7 @@ test('with new usernames, no login is rejected, and psql verifies the certificat
   await editFile(shop, 'accountset.yaml', (text) =>
     text
       .replace(/^metadata: \{/m, `$& annotations: ${JSON.stringify(confirmation().annotations)},`)
-      .replace('  server:\n', '$&    clientTLS: { mode: verify-full }\n')
+      .replace(/(clientTLS:[\s{]*mode: )[\w-]+/, '$1verify-full')
       .replace('  accounts:\n', '$&    - { name: jane, access: read }\n'),
   )
   const where = `-n ${shop.name} ${cluster.flags}`

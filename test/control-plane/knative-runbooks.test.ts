@@ -84,6 +84,7 @@ async function mint(person: Variables, args: string): Promise<Login> {
 const hold = (credentials: Login) => startHolder(place.database, credentials)
 const holdMember = async (name: string) =>
   hold(await mint(await logIn(`${name}@example.org`, 'analysts'), 'orders.analysts --reason INC-2041'))
+const liftBlocks = () => place.kubectl('-n db delete configmap -l credentials.cozystack.io/block')
 const holdJane = async () => hold(await mint(onCall, 'orders.jane'))
 const holdApplication = async () => hold(await place.credentialsIn('shop', 'orders'))
 const expectApplicationWorks = async () =>
@@ -141,12 +142,12 @@ afterAll(async () => {
 
 describe('the replacement for kubectl get credentials', () => {
   test('is needed', async () => {
-    const { stderr } = await attempt(owner, codeOf('#teams-review'))
+    const { stderr } = await attempt(owner, 'kubectl -n db get credentials.credentials.cozystack.io')
     expect(stderr).toContain('doesn\'t have a resource type "credentials"')
   })
 
   test.each([
-    ...RUNBOOKS,
+    ...RUNBOOKS.filter((page) => page.startsWith('docs/operations/')),
     'docs/people/password-status.md',
     'docs/people/password-expiry.md',
     'docs/databases/tls-for-clients.md',
@@ -205,50 +206,54 @@ describe('the replacement for kubectl get credentials', () => {
 })
 
 describe('access reviews', () => {
-  test('the bindings show who can get access', async () => {
-    expect(await run(owner, '#teams-review-bindings')).toMatch(/^orders-analysts +Group +id:analysts$/m)
-  })
-
-  test('an auditor sees who has access, and cannot mint', async () => {
-    await run(owner, '#teams-reviewer', (block) => block.replace('--group=', `$&${PREFIX}`))
+  test('an auditor sees who has a password and who can get one, and cannot mint', async () => {
+    await run(owner, '#teams-reviewer', (block) => `${block.trim()} --group=${PREFIX}auditors`)
     const maria = await logIn('maria@example.org', 'analysts')
     const { username } = await mint(maria, 'orders.analysts --reason INC-2041')
-    // The page links to this list in place of its own command.
-    ran.add('#teams-review')
-    expect((await list(auditor)).filter(({ person }) => person)).toEqual([
-      {
-        name: expect.stringMatching(/^orders\.analysts\.maria-/),
-        person: 'maria@example.org',
-        team: 'orders.analysts',
-        user: username,
-        password: 'Minted',
-        applied: 'True',
-        until: expect.stringMatching(/Z$/),
-        reasons: ['INC-2041'],
-      },
-    ])
+    const review = await run(auditor, '#teams-review')
+    expect(review).toMatch(
+      new RegExp(`^maria@example.org +orders.analysts +${username} +role app +\\S+Z +INC-2041$`, 'm'),
+    )
+    expect(review).toMatch(/^Login shop\/orders +orders\.web-[ab] /m)
+    expect(review).toMatch(/^Group id:analysts +mint orders\.analysts +db +orders-analysts$/m)
+    expect(review).toMatch(/^orders +Unmanaged +.*postgres/m)
+
+    const ofUser = await run(auditor, '#teams-review-person', (block) => block.replace(/maria_\w+/, username))
+    expect(ofUser).toMatch(/^maria@example.org /m)
+    expect(ofUser).not.toContain('Login shop/orders')
     expect((await attempt(auditor, 'kubectl mint -n db orders.jane')).code).toBe(3)
   })
 
-  test('an auditor sees the users without a Credential', async () => {
-    await run(owner, '#teams-reviewer-of-sets')
-    expect(await run(auditor, '#teams-review-others')).toMatch(/^orders +\d+ +\S*postgres/m)
-    expect(await run(auditor, '#teams-review-strays')).toMatch(/^orders +<none>$/m)
+  test('the log shows who has minted what', async () => {
+    const log = await place.save(place.service.output())
+    const adapt = (block: string) =>
+      block.replace('mintonce.log', log).replace(/from \S+ --arg to \S+/, 'from 2000 --arg to 3000')
+    expect(await run(auditor, '#teams-review-log', adapt)).toMatch(
+      /"user":"maria@example.org".*"reason":"INC-2041"/,
+    )
   })
 })
 
 describe('offboarding', () => {
   test('revokes the passwords of one person, and then of the whole team', async () => {
     const [maria, li] = [await holdMember('maria'), await holdMember('li')]
+    await run(owner, '#teams-block-role')
+    await place.kubectl(
+      '-n db create role confirm-cluster --verb=get --resource=secrets --resource-name=orders.analysts.account',
+    )
+    await place.kubectl('-n db create rolebinding confirm-cluster --role=confirm-cluster --group=on-call')
     await run(onCall, '#teams-offboard', (block) => `${block.trim()} --dry-run=server`)
     expect(await maria.isIn()).toBe(true)
 
     await run(onCall, '#teams-offboard')
     await maria.expectOut()
     expect(await li.isIn()).toBe(true)
-    expect(await list(auditor)).toContainEqual(
+    expect(await list(onCall)).toContainEqual(
       expect.objectContaining({ person: 'maria@example.org', password: 'Revoked', applied: 'True' }),
     )
+    const report = JSON.parse(await succeed(auditor, 'mintonce access -A --person maria@example.org -o json'))
+    expect(report).toMatchObject({ passwords: [], blocks: [{ namespace: 'db', reason: 'left the company' }] })
+    await liftBlocks()
 
     await run(onCall, '#teams-everyone')
     await li.expectOut()
@@ -334,6 +339,7 @@ describe('leaks', () => {
       for (const holder of holders) expect(await holder.isIn()).toBe(true)
     })
     for (const holder of holders) await expect.poll(() => holder.expectOut(), SOON).toBeUndefined()
+    await liftBlocks()
     await run(onCall, '#leak-everything-rotate')
     await expectApplicationWorks()
   })

@@ -3,6 +3,8 @@ import { readFile } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest'
 import { writeManifests } from '../../dev/release/manifests.ts'
+import { LOGIN_SEEN } from '../../src/controllers/operator/kubernetes/account-secret.ts'
+import { createCluster } from '../../src/controllers/operator/kubernetes/cluster.ts'
 import { ACCOUNT_SET_LABEL } from '../../src/core/labels.ts'
 import { TEAM_FORMAT } from '../../src/credentials/team/secrets.ts'
 import { SERVERS } from '../../src/databases/index.ts'
@@ -180,6 +182,37 @@ describe("the operator's token", () => {
     for (const name of ['address', 'deliver-to', 'max-ttl'])
       expect(await asOperator('PUT', path, minted(annotated(name, 'new')))).toMatchObject({ code: 200 })
     expect(await asOperator('DELETE', path)).toMatchObject({ code: 200 })
+  })
+
+  test('notes the Login on a minted account', async () => {
+    const noted = minted({ annotations: { [LOGIN_SEEN]: 'shop/orders cluster password' } })
+    expect(await asOperator('PUT', `${SECRETS}/orders.minted.account${DRY}`, noted)).toMatchObject({
+      code: 200,
+    })
+  })
+
+  test('gets a Login in any namespace, and tells a missing CRD from a missing Login', async () => {
+    const logins = `/apis/${ACCOUNT_SET_API_VERSION}/namespaces/other/logins`
+    const { getLoginAccounts } = createCluster((request) => {
+      const headers = { Authorization: `Bearer ${tokens.operator}` }
+      return client.fetch(new Request(plane.url + new URL(request.url).pathname, { headers }))
+    })
+    const read = (namespace: string) => getLoginAccounts({ namespace, name: 'web' })
+    await expect(read('other')).rejects.toMatchObject({ status: 404 })
+
+    await plane.apply(await readFile('deploy/logins/crd.yaml', 'utf8'))
+    await vi.waitFor(async () => expect(await read('other')).toBeUndefined(), SOON)
+    const spec = { credentials: { namespace: 'db', names: ['orders.web'] } }
+    await asAdmin('POST', logins, {
+      apiVersion: ACCOUNT_SET_API_VERSION,
+      kind: 'Login',
+      metadata: { name: 'web' },
+      spec,
+    })
+    expect(await read('other')).toEqual([{ namespace: 'db', name: 'orders.web' }])
+    expect(await read('deleted-namespace')).toBeUndefined()
+    expect(await asOperator('GET', logins)).toMatchObject({ code: 403 })
+    expect(await asOperator('DELETE', `${logins}/web`)).toMatchObject({ code: 403 })
   })
 
   const token = {
@@ -529,6 +562,7 @@ describe('the chart', () => {
     })
     expect(Object.keys(objects).filter((name) => name.includes('RoleBinding'))).toEqual([
       'ClusterRoleBinding/mintonce:cluster-id',
+      'ClusterRoleBinding/mintonce:operator:logins',
       'RoleBinding/mintonce:operator in db',
       'RoleBinding/mintonce:operator in other',
       'RoleBinding/mintonce:people in db',

@@ -325,9 +325,15 @@ const NONE = Array(4).fill(false)
 
 test('the access review shows each slot under its person', async () => {
   const { jobs } = await startTwo('reviewed')
-  const rows = (await asAdmin(codeOf('#teams-review'))).split('\n').map((row) => row.split(/ +/).slice(0, 5))
+  const { passwords } = JSON.parse(await asAdmin(`${codeOf('#teams-review').trim()} -o json`))
+  const slot = {
+    person: personOf('reviewed'),
+    team: 'orders.analysts',
+    state: 'Works',
+    slot: expect.any(Number),
+  }
   for (const { username } of jobs)
-    expect(rows).toContainEqual([personOf('reviewed'), 'orders.analysts', username, 'Minted', 'True'])
+    expect(passwords).toContainEqual(expect.objectContaining({ ...slot, username }))
 })
 
 test('--person revokes the slots of one person, and --everyone all of them', async () => {

@@ -83,6 +83,7 @@ async function startCluster(namespaces: readonly string[]) {
   }
   return {
     place,
+    operator,
     moving,
     backup,
     read,
@@ -219,7 +220,10 @@ describe.each(ENGINES)('on $engine', LONG, ({ engine, start, setPassword, catalo
       Object.assign(set.spec, { accounts: [], teams: [] })
     })
     await green.reaches('OtherCluster')
+    const logged = green.operator.output().length
     await green.moving.run('#delete-copy')
+    const deleted = `"accountSet":"${db}/orders","outcome":"OtherCluster"`
+    await expect.poll(() => green.operator.output().slice(logged), SOON).toContain(deleted)
 
     expect(await readCatalogs()).toEqual(before)
     expect(await work([...Object.values(first), ...minted])).toEqual([true, true, true, false, false, false])

@@ -113,7 +113,7 @@ export function testRestore(setting: () => Setting): void {
     expect(await sql('SHOW TABLES FROM app_restore')).toEqual([])
   })
 
-  test("restores an administrator's dump, but not one that names its database", async () => {
+  test("restores an administrator's dump, but not one that names its database or has no rows", async () => {
     const { endpoint, authority } = setting().production
     const password = newPassword()
     await sql(`CREATE USER backup IDENTIFIED BY '${password}'; GRANT ALL ON *.* TO backup`)
@@ -125,6 +125,8 @@ export function testRestore(setting: () => Setting): void {
       )
     await dump('--databases app')
     await expectFailure(laptop, 'the dump names its database')
+    await dump('--no-data app')
+    await expectFailure(laptop, 'the dump has no rows')
 
     await dump('app')
     expect(await readFile(laptop.file, 'utf8')).toMatch(/TRIGGER.*EVENT.*PROCEDURE/s)

@@ -203,15 +203,16 @@ describe.each([
     expect(stderr).toMatch(/^db +orders\.analysts +team$/m)
   })
 
-  test('offboarding revokes the password of a person', async () => {
-    const minted = await inShell(
-      `${environment(await tokenOf(JANE))}kubectl mint -n db orders.analysts --wait -o json`,
-    )
+  test('offboarding revokes the password of a person, and blocks their token', async () => {
+    const mint = `${environment(await tokenOf(JANE))}kubectl mint -n db orders.analysts --wait -o json`
+    const minted = await inShell(mint)
     const credentials = JSON.parse(minted.stdout).status
     expect(await site.canLogIn(credentials)).toBe(true)
     const { code, stderr } = await run('#worker-tasks-offboard')
     expect(code, stderr).toBe(0)
     expect(await site.canLogIn(credentials)).toBe(false)
+    expect(await inShell(mint)).toMatchObject({ code: 3, stderr: expect.stringContaining('was blocked') })
+    expect((await inShell(/kubectl delete .*/.exec(stderr)?.[0] ?? 'false')).code).toBe(0)
   })
 
   test('rotate --leaked replaces the password of the application', async () => {

@@ -4,8 +4,9 @@ import { createManyTables, DEFAULT_SETTINGS } from '../support/databases/many-ta
 import { startPostgresql } from '../support/databases/postgresql.ts'
 import type { Client } from '../support/databases/server.ts'
 import { sized } from '../support/soak.ts'
-import { addLevels, createShop } from './account-sets/access-kit.ts'
+import { addLevels, allowedOf, createShop, startListener } from './account-sets/access-kit.ts'
 import { createKit } from './account-sets/kit.ts'
+import { createCompany, NOTHING } from './bypasses/company.ts'
 
 const TABLES = 10_000
 const LIMIT_MS = 15 * 60_000
@@ -76,3 +77,29 @@ test.for(sized({ usual: SERVERS.slice(0, 1), soak: [...SERVERS] }))(
     expect(await (await shop.enter(read)).query(`TABLE t${TABLES}`)).not.toEqual([])
   },
 )
+
+test('closes as many child tables, and then inspects them without a write', { timeout: LIMIT_MS }, async ({
+  annotate,
+}) => {
+  const server = await startPostgresql('debian', { settings: DEFAULT_SETTINGS })
+  onTestFinished(server.stop)
+  const kit = createKit('postgresql', () => server)
+  const listener = await startListener(kit)
+  const { migrate, inspect, logIn } = await createCompany(kit, listener.endpoint)
+  const jane = await logIn()
+  await migrate('CREATE TABLE log (id int); ALTER TABLE log ENABLE ROW LEVEL SECURITY')
+  await migrate(`DO $$ BEGIN FOR i IN 1..${TABLES} LOOP
+    EXECUTE format('CREATE TABLE t%s () INHERITS (log)', i);
+    IF i % 100 = 0 THEN COMMIT; END IF;
+  END LOOP; END $$`)
+
+  const started = performance.now()
+  expect(await inspect()).toEqual(NOTHING)
+  const closed = performance.now()
+  listener.writes.length = 0
+  expect([await inspect(), listener.writes]).toEqual([NOTHING, []])
+  await annotate(
+    `closing took ${Math.round(closed - started)} ms, and an idle inspection ${Math.round(performance.now() - closed)} ms`,
+  )
+  expect(await allowedOf(jane, ['TABLE t1', `TABLE t${TABLES}`])).toEqual([])
+})

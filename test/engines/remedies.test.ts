@@ -7,6 +7,7 @@ import { HOST_CACHE_REMEDIES, startWithHostCache } from './remedies/host-cache.t
 import { testManual } from './remedies/manual.ts'
 import { MYSQL_REMEDIES } from './remedies/mysql.ts'
 import { ADMIN_USER_REMEDIES } from './remedies/postgresql-admin-user.ts'
+import { BYPASS_REMEDIES } from './remedies/postgresql-bypasses.ts'
 import { LEVEL_REMEDIES } from './remedies/postgresql-levels.ts'
 import { USER_REMEDIES } from './remedies/postgresql-users.ts'
 import { appliesTo, followRemedy } from './remedies/remedy.ts'
@@ -20,7 +21,7 @@ describe.each(FIELD_SERVERS.map((each) => [each.name, each] as const))('%s', (_,
   const kit = createKit(engine, () => server)
 
   const remedies = kit.isPostgresql
-    ? [...ADMIN_USER_REMEDIES, ...LEVEL_REMEDIES, ...USER_REMEDIES]
+    ? [...ADMIN_USER_REMEDIES, ...LEVEL_REMEDIES, ...BYPASS_REMEDIES, ...USER_REMEDIES]
     : MYSQL_REMEDIES
   for (const remedy of remedies)
     test(`the printed SQL is a lasting fix when ${remedy.title}`, async ({ skip }) => {

@@ -2,6 +2,7 @@
 import { join } from 'node:path'
 import { isDeepStrictEqual } from 'node:util'
 import { expect } from 'vitest'
+import { LOGIN_SEEN } from '../../src/controllers/operator/kubernetes/account-secret.ts'
 import { openKubeconfig } from '../../src/k8s/node-kubeconfig.ts'
 import { GROUP } from '../support/control-plane/aggregated.ts'
 import type { DatabaseServer } from '../support/databases/server.ts'
@@ -55,14 +56,38 @@ async function changesStatus(admin: Admin, request: Request): Promise<boolean> {
   return !isDeepStrictEqual(knownToBoth(before.status), knownToBoth(after.status))
 }
 
+/** Whether the request only notes a Login on a Secret, which today's operator does once for each stored password. */
+async function onlyNotesLogin(admin: Admin, request: Request): Promise<boolean> {
+  const { pathname } = new URL(request.url)
+  if (request.method !== 'PUT' || !pathname.includes('/secrets/')) return false
+  const before: Anything = await admin.get(pathname)
+  const { data, metadata }: Anything = await request.clone().json()
+  const { [LOGIN_SEEN]: note, ...annotations } = metadata.annotations
+  const contents = [before.data, before.metadata.labels, before.metadata.annotations]
+  return note !== undefined && isDeepStrictEqual([data, metadata.labels, annotations], contents)
+}
+
+/** The version that each Secret had before such a note, by its new version. */
+const versionsBeforeNotes = new Map<string, string>()
+
 /** With the rights that are installed. A proxy notes its calls to Kubernetes. */
 export async function startOperator(cluster: RealCluster, version: Version, options: Options) {
   const { sets, flags = [], time = Date.now() } = options
   const access = await openKubeconfig({ path: cluster.operator })
   const statusChanges: string[] = []
+  const writes: string[] = []
   const proxy = await startApiProxy(async (request) => {
-    if (await changesStatus(cluster.admin, request)) statusChanges.push(new URL(request.url).pathname)
-    return access.fetch(request)
+    const { pathname } = new URL(request.url)
+    if (await changesStatus(cluster.admin, request)) statusChanges.push(pathname)
+    if (!(await onlyNotesLogin(cluster.admin, request))) {
+      if (request.method !== 'GET') writes.push(`${request.method} ${pathname}`)
+      return access.fetch(request)
+    }
+    const before: Anything = await request.clone().json()
+    const response = await access.fetch(request)
+    const after: Anything = await response.clone().json()
+    versionsBeforeNotes.set(after.metadata.resourceVersion, before.metadata.resourceVersion)
+    return response
   })
   const file = join(cluster.plane.folder, `operator-${version}.kubeconfig`)
   await kubeconfig(file, { cluster: { server: proxy.url } })
@@ -85,7 +110,8 @@ export async function startOperator(cluster: RealCluster, version: Version, opti
 
   return {
     passes,
-    writes: () => proxy.calls().filter((call) => !call.startsWith('GET ')),
+    /** Leaves out the first note of a Login on each Secret. */
+    writes: () => [...writes],
     /** The paths of the writes that would change a status. */
     statusChanges: () => [...statusChanges],
     stop: (signal?: NodeJS.Signals) => program.stop(signal).finally(proxy.stop),
@@ -98,7 +124,7 @@ export const factsIn = ({ status }: Anything) => ({
     ({ credential, username, secretVersion, state, hasOtherPassword, afterRevoke }: Anything) => ({
       credential,
       username,
-      secretVersion,
+      secretVersion: versionsBeforeNotes.get(secretVersion) ?? secretVersion,
       state,
       hasOtherPassword,
       afterRevoke,

@@ -1,5 +1,5 @@
 # Allows the mint service to read the status that database operators report. Without it, the Applied condition is
-# Unknown.
+# Unknown, and nobody can mint in a team.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:
@@ -14,7 +14,7 @@ rules:
   - apiGroups: [k8s.mariadb.com]
     resources: [users]
     verbs: [list, watch]
-  # ClickHouse's chi-storage-<name>. RBAC cannot match a prefix.
+  # ClickHouse's chi-storage-<name>, and the blocks of team members. RBAC cannot match a prefix.
   - apiGroups: [""]
     resources: [configmaps]
     verbs: [get]

@@ -40,3 +40,26 @@ rules:
   - apiGroups: [core.cozystack.io, credentials.cozystack.io]
     resources: [helmreleases/sync]
     verbs: [create]
+---
+# Everything that `mintonce access` reads. Bind it cluster-wide, because ClusterRoleBindings and the Logins of other
+# namespaces are part of every report.
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRole
+metadata:
+  name: mintonce:review
+  labels:
+    app.kubernetes.io/name: mintonce
+rules:
+  - apiGroups: [core.cozystack.io, credentials.cozystack.io]
+    resources: [credentials]
+    verbs: [list]
+  - apiGroups: [delivery.credentials.cozystack.io]
+    resources: [accountsets, logins]
+    verbs: [list]
+  - apiGroups: [rbac.authorization.k8s.io]
+    resources: [roles, rolebindings, clusterroles, clusterrolebindings]
+    verbs: [list]
+  # Blocks are ConfigMaps. RBAC cannot select them by their label.
+  - apiGroups: [""]
+    resources: [configmaps]
+    verbs: [list]

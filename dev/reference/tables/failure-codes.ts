@@ -3,7 +3,7 @@
 export const FAILURE_CODES = {
   unknown: {
     OutcomeUnknown:
-      "Kubernetes' response to the write was lost, and mintonce could not find out afterwards what had happened.",
+      "Kubernetes' response to the write was lost, and mintonce could not find out afterwards what had happened. Or a team member may have been blocked during the request.",
     ValueAltered:
       'An admission plugin changed the stored value or its expiry time. The password is not returned.',
     InternalError:
@@ -28,6 +28,8 @@ export const FAILURE_CODES = {
     IssuerUnavailable: "The token's OIDC issuer did not respond.",
     Forbidden:
       'RBAC does not allow the call, or [a browser sent it from another origin](api.md#cross-origin-requests).',
+    PersonBlocked:
+      'The caller is [blocked](../people/offboarding-and-access-reviews.md#offboard-a-person) from minting in the teams of this namespace.',
     ImpersonationUnknown: 'The request has an `Impersonate-*` header that mintonce does not know.',
     CallerGone: 'The caller disconnected, or time ran out before the write.',
   },
@@ -40,6 +42,8 @@ export const FAILURE_CODES = {
       'All of your [slots](../applications/parallel-jobs.md) in the team are in use, or other requests took them first. It is safe to retry.',
     DeliveryMismatch:
       "The request and the account's Secret [do not name the same Login](../applications/logins-and-rotation.md#authorizing-a-login). Retrying does not help.",
+    EndDatePassed:
+      'The [end date](../people/password-expiry.md#setting-an-end-date) of the account or team has passed.',
     ExpiryUnavailable:
       'The password would have an expiry time that [cannot be enforced](account-secrets.md#when-a-ttl-is-rejected).',
     SecretForeign: "The account's Secret belongs to something else.",

@@ -24,6 +24,10 @@ export const LOG_EVENTS = {
     ],
     login: ['info or warn', 'The Login controller has taken a step for a Login.'],
     account_set: ['info or warn', 'The operator has written an Event for an AccountSet.'],
+    account_set_deleted: [
+      'info; warn for `Unfinished`',
+      'The operator is done with a [deleted AccountSet](revocation.md#when-an-accountset-is-deleted). The `outcome` is `Locked`, `Returned`, `OtherCluster`, or `Unfinished` if passwords may still work.',
+    ],
     user_repaired: [
       'warn',
       'The operator has [undone a change](database-users.md#repairs) to a database user. The entry includes the `username` and the kind of `change`.',

@@ -173,7 +173,7 @@ function stepsOn(stage: Stage): readonly DemoStep[] {
       run: async () => checkOwnUser('li', await mintWithCurl('li', 'Quarterly report')),
     },
     {
-      title: 'An auditor asks who has access now.',
+      title: 'An auditor lists the members. In a cluster, mintonce access shows all access.',
       proves: 'the record has each person and their reason, and no password',
       run: review,
     },

@@ -2,16 +2,14 @@
 
 import { CONFIRM_ADVICE } from '../../core/confirmation.ts'
 import { fitMessage } from '../../core/fit-message.ts'
-import { textAt } from '../../core/json.ts'
-import { ACCOUNT_SET_LABEL } from '../../core/labels.ts'
 import { andMore, shortList } from '../../core/lists.ts'
 import type { AccountSet } from '../../k8s/crds/account-set.ts'
 import { adviseOnOtherCluster } from '../../k8s/crds/take-over.ts'
-import type { StoredSecret } from '../../k8s/objects.ts'
 import { checkAccountSet } from '../check/account-set.ts'
 import { readAccountSet } from '../check/account-set-manifest.ts'
 import { age } from '../shared/cluster/reader.ts'
 import { quote } from '../shared/manifests/sentences.ts'
+import { checkDeletedSets } from './deleted-sets.ts'
 import { type CheckResult, error, fine, MAX_TEXT_BYTES, orOk, PATIENCE_MS, warning } from './finding.ts'
 import { type Installation, KUBECTL, servedNamespaces, servesNamespace, upgrade } from './installation.ts'
 import type { Live } from './live.ts'
@@ -36,7 +34,7 @@ export function checkAccountSets(
       ...warnOfRepeatedRepairs(set),
       ...toResults('accountset', set.metadata, checkAccountSet(manifestOf(set), input)),
     ]),
-    ...findMissingSets(accounts, accountSets),
+    ...checkDeletedSets(accounts, accountSets),
   ]
   if (accountSets.length === 0) return found
   return [...orOk(`AccountSets: ${accountSets.length}`, found), ...accountSets.flatMap(listOtherUsers)]
@@ -182,29 +180,4 @@ function explainNoOperator(
     `does not serve the AccountSets in namespace ${namespace}`,
     remedy,
   )
-}
-
-/**
- * Warns about account Secrets whose AccountSet is gone. Deleting an AccountSet leaves its users and their Secrets as
- * they are.
- */
-function findMissingSets(
-  accounts: readonly StoredSecret[],
-  sets: readonly AccountSet[],
-): readonly CheckResult[] {
-  const existing = new Set(sets.map(({ metadata }) => `${metadata.name} in ${metadata.namespace}`))
-  const named = accounts.flatMap(({ metadata }) => {
-    const name = textAt(metadata.labels, ACCOUNT_SET_LABEL)
-    return name ? `${name} in ${metadata.namespace}` : []
-  })
-  return [...new Set(named)]
-    .filter((each) => !existing.has(each))
-    .map((each) =>
-      warning(
-        'AccountSetMissing',
-        `accountset/${each}`,
-        'is gone, but its account Secrets remain. Their passwords may still work, and password changes and revocations do not reach the database',
-        `create the AccountSet again. If its server is gone too, delete that namespace's Secrets with the label ${ACCOUNT_SET_LABEL}=${each.split(' ')[0]}`,
-      ),
-    )
 }

@@ -75,7 +75,7 @@ async function checkCredential(
     const remedy =
       'correct the object that this message names (docs/people/password-status.md#the-applied-condition)'
     found.push(error('NotApplied', object, `the password is not applied: ${message}`, remedy))
-  } else if (reason === 'Stale') {
+  } else if (reason === 'Stale' && !report?.isEndedByDeletion) {
     const newer = report?.hasOtherPassword ? ' The user can still log in with a newer one.' : ''
     const problem = `the password is not applied, because it was minted before a revocation.${newer} Mint a new password, or revoke the account (docs/operations/backup-and-restore.md#revoked-passwords)`
     found.push(

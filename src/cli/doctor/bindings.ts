@@ -5,6 +5,7 @@
 
 import type { RbacV1Subject, V1Deployment, V1PodTemplateSpec } from '@kubernetes/client-node'
 import { keyOf } from '../../engines/lookup.ts'
+import { impliedGroups, isSubject, toServiceAccountUser } from '../../k8s/rbac.ts'
 import type { ClusterReader } from '../shared/cluster/reader.ts'
 import { type CheckResult, warning } from './finding.ts'
 import { type Installation, NAMESPACE, servedNamespaces, servesNamespace } from './installation.ts'
@@ -33,13 +34,9 @@ const needsOf = (template: V1PodTemplateSpec | undefined, namespaces: readonly s
   }))
 
 /** Whether a subject of a RoleBinding in the needed namespace stands for the ServiceAccount. */
-function covers({ kind, name, namespace }: RbacV1Subject, need: Need): boolean {
-  if (kind === 'ServiceAccount')
-    return name === need.serviceAccount && (namespace || need.namespace) === NAMESPACE
-  if (kind === 'User') return name === `system:serviceaccount:${NAMESPACE}:${need.serviceAccount}`
-  return ['system:authenticated', 'system:serviceaccounts', `system:serviceaccounts:${NAMESPACE}`].includes(
-    name,
-  )
+function covers(subject: RbacV1Subject, need: Need): boolean {
+  const username = toServiceAccountUser(NAMESPACE, need.serviceAccount)
+  return isSubject(subject, { username, groups: impliedGroups(username) }, need.namespace)
 }
 
 /** The namespaces of a controller and its copies. Empty if it is absent, or serves all. */

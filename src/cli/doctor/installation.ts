@@ -90,10 +90,14 @@ export async function findInstallation(reader: ClusterReader): Promise<Installat
   return { ...workload, ...components, group, chartNamespaces }
 }
 
-async function findChartNamespaces(reader: ClusterReader, release: ChartRelease) {
+/** Lists the RoleBindings that mark a namespace as chosen. */
+export function listChosenBindings(reader: ClusterReader) {
   const options = { isMetadataOnly: true, fieldSelector: `metadata.name=${BINDING}` }
-  const bindings = await orNone(reader.list('rbac.authorization.k8s.io/v1/rolebindings', undefined, options))
-  return bindings.flatMap(({ metadata }) =>
+  return orNone(reader.list('rbac.authorization.k8s.io/v1/rolebindings', undefined, options))
+}
+
+async function findChartNamespaces(reader: ClusterReader, release: ChartRelease) {
+  return (await listChosenBindings(reader)).flatMap(({ metadata }) =>
     metadata?.annotations?.[RELEASE_NAME] === release.name ? (metadata.namespace ?? []) : [],
   )
 }

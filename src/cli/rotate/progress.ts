@@ -3,7 +3,13 @@ import { kubectlIn } from '../../controllers/logins/consumers/remedies.ts'
 import { hasOutage } from '../../controllers/logins/health/health.ts'
 import { reportsLockout } from '../../controllers/logins/health/lockouts.ts'
 import { shortList } from '../../core/lists.ts'
-import { findCondition, type Login, readyCondition, rotationRequest } from '../../k8s/crds/login.ts'
+import {
+  findCondition,
+  isRevoking,
+  type Login,
+  readyCondition,
+  rotationRequest,
+} from '../../k8s/crds/login.ts'
 
 type Stage =
   /** The status is from before the request, or from before a later change of the Login. */
@@ -73,9 +79,6 @@ function findRoutineStep(login: Login): RoutineStep | undefined {
       return undefined
   }
 }
-
-const isRevoking = ({ status }: Login): boolean =>
-  status?.retiring?.some(({ name }) => status.waitingFor === `credential/${name}`) === true
 
 function findStage(requested: Login, current: Login): Stage {
   if (current.metadata.uid !== requested.metadata.uid)

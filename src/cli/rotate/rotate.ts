@@ -1,5 +1,6 @@
 /** The steps of `mintonce rotate`: read the Login, revoke its accounts after a leak, request a rotation, and follow it. */
 
+import { IMPORT_FIELD_MANAGER } from '../../core/imported.ts'
 import { at } from '../../core/json.ts'
 import { CallError } from '../../k8s/client/call-error.ts'
 import { fullName, type Login, type Name } from '../../k8s/crds/login.ts'
@@ -119,7 +120,7 @@ function advise({ status }: CallError, verb: string): string {
 }
 
 /** The field managers that change a field once, and have no manifest that could bring the old value back. */
-const MANUAL_FIELD_MANAGERS = [FIELD_MANAGER, 'kubectl-patch', 'kubectl-edit']
+const MANUAL_FIELD_MANAGERS = [FIELD_MANAGER, IMPORT_FIELD_MANAGER, 'kubectl-patch', 'kubectl-edit']
 
 /** The tool, such as Flux or Helm, whose manifest has `spec.rotation.request`. */
 function findApplier({ metadata }: StoredLogin): string | undefined {

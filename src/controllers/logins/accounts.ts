@@ -128,6 +128,10 @@ export const toPasswordRef = ({ namespace, name, id }: LoginAccount): PasswordRe
 export const hasLivePassword = ({ origin }: LoginAccount): boolean =>
   origin !== 'NotIssued' && origin !== 'Revoked'
 
+/** Whether the user of an AccountSet has a password of which its Secret knows nothing, because it was adopted or deleted. */
+export const hasUnrecordedPassword = ({ accountSet, origin, id, history }: LoginAccount): boolean =>
+  accountSet !== undefined && origin === 'Migrated' && id === '' && history.length === 0
+
 /** Whether the engine reports an error for the value that the account Secret stores. */
 export const isRejectedByEngine = ({ applied }: LoginAccount): boolean => applied.reason === 'Failed'
 

@@ -1,6 +1,7 @@
 /** Revokes expired passwords. A scan keeps no state, so any process can run one, and several can run at once. */
 import { forEachLimited } from '../../core/concurrency.ts'
 import type { Deps } from '../../core/deps.ts'
+import { EXPIRY_AUTHOR } from '../../core/expired.ts'
 import type { Failure } from '../../core/failure.ts'
 import { messageOf } from '../../core/notice.ts'
 import { fail, ok, type Result } from '../../core/result.ts'
@@ -38,8 +39,6 @@ interface ExpiryServices {
   readonly deadlineMs: number
 }
 
-/** The author in the history. Kubernetes reserves the prefix `system:`. */
-const BY = 'system:mintonce:expiry'
 const CONCURRENCY = 4
 /** The minimum time between two warnings about the same failure. */
 const QUIET_MS = 60_000
@@ -142,7 +141,13 @@ async function expire(services: ExpiryServices, target: Target, attempt = 1): Pr
 
     const events: KubeEvent[] = []
     const emit = (event: KubeEvent) => void events.push(event)
-    const order = { operation: 'Revoke', preconditions: {}, dryRun: false, by: BY, signal } as const
+    const order = {
+      operation: 'Revoke',
+      preconditions: {},
+      dryRun: false,
+      by: EXPIRY_AUTHOR,
+      signal,
+    } as const
     const revoked = await issue({ kube, deps, emit }, target, account.value, {
       ...order,
       writeSignal: signal,

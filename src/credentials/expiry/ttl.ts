@@ -1,10 +1,14 @@
 /** Determines the TTL of a new password: the requested value, within the limit of the account. */
 import { fail, ok, type Result } from '../../core/result.ts'
 import { type Account, secretWithRules, type Target } from '../account.ts'
+import { readEndDate } from '../secret/end-date.ts'
 import { MAX_TTL, readMaxTtl } from '../secret/expiry-time.ts'
 import type { Expiry } from './expiry.ts'
 
-/** The TTL of a new password, in seconds. Undefined means no limit. Fails if nothing would revoke it in time. */
+/**
+ * The TTL of a new password, in seconds. Undefined means no limit other than the account's end date. Fails if nothing
+ * would revoke it in time.
+ */
 export async function grantTtl(
   expiry: Expiry,
   target: Target,
@@ -12,7 +16,7 @@ export async function grantTtl(
   { requested, signal }: { readonly requested: number | undefined; readonly signal: AbortSignal },
 ): Promise<Result<number | undefined>> {
   const ttl = chooseTtl(target.name, account, requested)
-  if (!ttl.ok || ttl.value === undefined) return ttl
+  if (!ttl.ok || (ttl.value ?? readEndDate(secretWithRules(account))) === undefined) return ttl
   const checked = await expiry.check(target, signal)
   return checked.ok ? ttl : checked
 }

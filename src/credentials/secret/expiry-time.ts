@@ -31,6 +31,10 @@ export function readExpiryTime(secret: Secret, record = readRecord(secret.metada
 export const hasPassed = (expiresAt: string | undefined, now: number): boolean =>
   (parseTimestamp(expiresAt ?? '') ?? Number.POSITIVE_INFINITY) <= now
 
+/** Returns the earlier of two expiry times. Undefined stands for never. */
+export const earlierOf = (a: string | undefined, b: string | undefined): string | undefined =>
+  hasPassed(b, parseTimestamp(a ?? '') ?? Number.MAX_VALUE) ? b : a
+
 /** Sets or removes the label. The admission policy forbids both on a Secret that has lost its account label. */
 export function withExpiryLabel(secret: Secret, expiresAt: string | undefined): Secret {
   if (!hasAccountLabel(secret)) return secret
@@ -46,9 +50,10 @@ export function withExpiryLabel(secret: Secret, expiresAt: string | undefined): 
 export function readMaxTtl(secret: Secret): { readonly seconds?: number; readonly problem?: string } {
   const text = textAt(secret.metadata.annotations, MAX_TTL)
   if (text === undefined) return {}
-  const seconds = Math.floor(parseDuration(text) / 1000)
+  // The stored format has no days, because earlier versions cannot read them.
+  const seconds = text.includes('d') ? Number.NaN : Math.floor(parseDuration(text) / 1000)
   if (!(seconds >= MIN_SECONDS && seconds <= MAX_SECONDS)) {
-    const problem = `the annotation ${MAX_TTL} must be a duration of at least ${MIN_SECONDS}s, such as 30m or 720h, not ${JSON.stringify(cutBytes(text, 80))}`
+    const problem = `the annotation ${MAX_TTL} must be a duration of at least ${MIN_SECONDS}s in h, m and s, such as 30m or 720h, not ${JSON.stringify(cutBytes(text, 80))}`
     return { problem }
   }
   return readDeliverTo(secret) ? { problem: WITH_LOGIN } : { seconds }

@@ -4,6 +4,7 @@
  * the result.
  */
 import type { ClientTls } from '../../core/client-tls.ts'
+import { EXPIRY_AUTHOR } from '../../core/expired.ts'
 import { textAt } from '../../core/json.ts'
 import { ACCOUNT_LABEL, ACCOUNT_SET_LABEL, TEAM_LABEL } from '../../core/labels.ts'
 import type { Applied } from '../../engines/applied.ts'
@@ -16,7 +17,9 @@ import { hasAccountLabel, readUsername } from '../secret/account-secret.ts'
 import { findAddressProblem, readAddress, warnOfPasswordOption } from '../secret/address.ts'
 import { type Application, GROUP_LABEL, KIND_LABEL, NAME_LABEL } from '../secret/application.ts'
 import { readDeliverTo } from '../secret/consent.ts'
-import { describeLimit, hasPassed, readExpiryTime, readMaxTtl } from '../secret/expiry-time.ts'
+import { readEndDate } from '../secret/end-date.ts'
+import { describeLimit, earlierOf, hasPassed, readExpiryTime, readMaxTtl } from '../secret/expiry-time.ts'
+import { readLockedAt } from '../secret/locked-at.ts'
 import { declaredLocation, describeRename, examineSecret, lastWrite } from '../secret/origin.ts'
 import { identifyDeclarer } from '../secret/ownership.ts'
 import { requiresReason } from '../secret/reason.ts'
@@ -45,6 +48,7 @@ export interface CredentialView {
     readonly format?: string
     readonly inFile?: true
     readonly maxExpirationSeconds?: number
+    readonly notAfter?: string
     readonly address?: string
     readonly accountSet?: string
     readonly tls?: ClientTls
@@ -73,6 +77,7 @@ export interface CredentialView {
     readonly uncheckedReplicas?: readonly string[]
     readonly hasUnlistedReplicas?: true
     readonly staysLocked?: true
+    readonly lockedAt?: string
     readonly reportedMembers?: number
     readonly mayHaveLostMembers?: true
     readonly clientHost?: string
@@ -137,6 +142,7 @@ export function readCredential(secret: StoredSecret): StoredCredential | undefin
   // A user-chosen password may look like a hash. A generated one never does.
   const format = origin === 'Migrated' ? undefined : guessFormat(value)
   const { key, isTemplated } = declaredLocation(secret)
+  const lockedAt = readLockedAt(secret)
   const spec = {
     ...describeSpec(secret, account, last?.format),
     ...(tls && { tls }),
@@ -155,6 +161,7 @@ export function readCredential(secret: StoredSecret): StoredCredential | undefin
         ...(message && { message }),
       },
       history,
+      ...(lockedAt && { lockedAt }),
     },
   }
   const stored = {
@@ -195,6 +202,7 @@ function describeSpec(
   const { user, application: app, format = writtenAs, isInFile, team } = account
   const deliverTo = readDeliverTo(secret)
   const { seconds: maxExpirationSeconds } = readMaxTtl(secret)
+  const notAfter = readEndDate(secret)
   const address = readAddress(secret)
   const accountSet = textAt(secret.metadata.labels, ACCOUNT_SET_LABEL)
   return {
@@ -204,6 +212,7 @@ function describeSpec(
     ...(format && { format }),
     ...(deliverTo && isInFile && { inFile: true }),
     ...(maxExpirationSeconds && { maxExpirationSeconds }),
+    ...(notAfter && { notAfter }),
     ...(address && { address }),
     ...(accountSet && { accountSet }),
     ...(team ? { team } : readPerson(secret)),
@@ -214,10 +223,27 @@ function describeSpec(
 const OVERDUE =
   'the password is overdue: if this lasts, revoke it, and see "Overdue passwords" in docs/people/password-expiry.md'
 
+/**
+ * Applies the end date, which may have been set after the password was minted. Once the operator has ended the password,
+ * it is shown like any expired one, although the Secret still holds its verifier and the history has no such entry.
+ */
+function withEndDate(view: CredentialView, report: DatabaseReport): CredentialView {
+  const { notAfter = view.spec.notAfter, expiredAt } = report
+  if (!notAfter && !expiredAt) return view
+  const spec = { ...view.spec, ...(notAfter && { notAfter }) }
+  const { expiresAt: own, ...password } = view.status.password
+  if (password.origin === 'NotIssued' || password.origin === 'Revoked') return { ...view, spec }
+  const expiresAt = earlierOf(own, notAfter)
+  const ending = expiredAt
+    ? { origin: 'Revoked', at: expiredAt, by: EXPIRY_AUTHOR }
+    : expiresAt && { expiresAt }
+  return { ...view, spec, status: { ...view.status, password: { ...password, ...ending } } }
+}
+
 /** Adds what the Secret alone cannot tell: the engine's condition, and whether the password has expired. */
 export function completeView(
   {
-    view,
+    view: ofSecret,
     applied,
     report = {},
   }: StoredCredential & { readonly applied: Applied; readonly report?: DatabaseReport | undefined },
@@ -239,6 +265,7 @@ export function completeView(
     hasRetiredPassword,
     blockingCode,
   } = report
+  const view = withEndDate(ofSecret, report)
   const password = { ...view.status.password, ...(hasOtherPassword && { setElsewhere: true as const }) }
   // The record knows better than an operator why there is no value.
   const message = (applied.reason === 'NoPassword' && password.message) || applied.message

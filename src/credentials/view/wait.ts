@@ -51,6 +51,7 @@ const condition = (status: Applied['status'], reason: Applied['reason'], message
 })
 const PENDING = condition('False', 'Pending', 'the engine has not confirmed the password yet')
 const SUPERSEDED = condition('False', 'Superseded', 'the password has been replaced or removed since')
+const EXPIRED = condition('False', 'Superseded', 'the password has expired, because its end date has passed')
 const BUSY = condition(
   'Unknown',
   'Busy',
@@ -106,6 +107,7 @@ export function createWait({ kube, engines, now, metrics, maxWaits, canShareWatc
     const [checked] = await engines.check(stored ? [{ stored }] : [], maxAgeMs)
     if (!checked) return { applied: SUPERSEDED, isOver: true }
     const { applied, obstacle, report, isFinal } = checked
+    if (report?.expiredAt) return { applied: EXPIRED, isOver: true }
     return { applied, obstacle, report, isOver: isFinal || !isUnsettled(applied) }
   }
 

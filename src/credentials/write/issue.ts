@@ -17,7 +17,8 @@ import { SECRET_SUFFIX } from '../naming.ts'
 import { generatePassword } from '../password.ts'
 import { type ExistingSecret, isKnown } from '../secret/account-secret.ts'
 import { type Consent, checkConsent, readDeliverTo } from '../secret/consent.ts'
-import { withExpiryLabel } from '../secret/expiry-time.ts'
+import { readEndDate } from '../secret/end-date.ts'
+import { earlierOf, hasPassed, withExpiryLabel } from '../secret/expiry-time.ts'
 import { passwordId } from '../secret/origin.ts'
 import { requiresReason } from '../secret/reason.ts'
 import {
@@ -89,6 +90,9 @@ export async function issue(
   }
   const consent = checkConsent(existing, name, options, account.templateConsent)
   if (!consent.ok) return consent
+  const notAfter = readEndDate(secretWithRules(account))
+  if (options.operation === 'Mint' && notAfter && hasPassed(notAfter, services.kube.serverNow()))
+    return fail({ reason: 'end_date_passed', name, notAfter })
   if (lacksReason(account, options)) return askForReason(name)
   if (options.operation === 'Revoke' && member && !member.secret) {
     const nothing = { password: undefined, id: undefined, expiresAt: undefined, warnings: [] }
@@ -113,7 +117,7 @@ async function writePassword(
   const stored = await deriveStored(format, { username, password }, hashing, { valuesPath })
   if (!stored.ok) return options.signal.aborted ? fail({ reason: 'caller_gone' }) : stored
 
-  const entry = newEntry(options, existing, kube.serverNow(), describeWrite(account, format, stored.value))
+  const entry = newEntry(options, account, kube.serverNow(), describeWrite(account, format, stored.value))
   const { at: issuedAt, expiresAt } = entry
   const fitted = buildSecret(name, account, stored.value, entry)
   if (!fitted.ok) return fitted
@@ -250,21 +254,25 @@ function checkWritable(
 const namesLogin = (existing: ExistingSecret): boolean =>
   existing.is === 'ours' && readDeliverTo(existing.secret) !== undefined
 
-const newEntry = (
+function newEntry(
   { operation, by, impersonator, ttlSeconds, reason, deliverTo }: IssueOptions,
-  existing: ExistingSecret,
+  account: Account,
   now: number,
   wrote: Written,
-): HistoryEntry => ({
-  operation,
-  at: toTimestamp(now),
-  by,
-  ...(impersonator === undefined ? {} : { impersonator }),
-  ...(ttlSeconds && { expiresAt: toTimestamp(now + ttlSeconds * 1000) }),
-  ...(reason && { reason }),
-  ...(operation === 'Revoke' && namesLogin(existing) && { isRetirement: deliverTo !== undefined }),
-  wrote,
-})
+): HistoryEntry {
+  const afterTtl = ttlSeconds ? toTimestamp(now + ttlSeconds * 1000) : undefined
+  const expiresAt = operation === 'Mint' && earlierOf(afterTtl, readEndDate(secretWithRules(account)))
+  return {
+    operation,
+    at: toTimestamp(now),
+    by,
+    ...(impersonator === undefined ? {} : { impersonator }),
+    ...(expiresAt && { expiresAt }),
+    ...(reason && { reason }),
+    ...(operation === 'Revoke' && namesLogin(account.existing) && { isRetirement: deliverTo !== undefined }),
+    wrote,
+  }
+}
 
 /** Returns the record with the new entry. A leftover's history belongs to another account, so it is dropped. */
 const buildRecord = (existing: ExistingSecret, entry: HistoryEntry): AccountRecord => ({

@@ -59,14 +59,11 @@ interface AdminPrivileges {
   readonly isSuperuser: boolean
 }
 
-/** Since PostgreSQL 16, the creator of a role is a member of it, but cannot become it. */
-const CAN_SET_ROLE =
-  "CASE WHEN current_setting('server_version_num')::int >= 160000 THEN 'SET' ELSE 'MEMBER' END"
-
+/** $1 is the kind of membership that allows SET ROLE. Since PostgreSQL 16, the creator of a role is a member without it. */
 const ADMIN_PRIVILEGES = `
   SELECT rolcreaterole OR rolsuper AS "createsRoles", pg_has_role('pg_read_all_stats', 'USAGE') AS "seesSessions",
     pg_has_role('pg_signal_backend', 'USAGE') AS "canTerminateSessions",
-    EXISTS (SELECT FROM pg_roles r WHERE r.rolsuper AND pg_has_role(r.oid, ${CAN_SET_ROLE})) AS "isSuperuser"
+    EXISTS (SELECT FROM pg_roles r WHERE r.rolsuper AND pg_has_role(r.oid, $1::text)) AS "isSuperuser"
   FROM pg_roles WHERE rolname = current_user`
 
 /** Offers an alternative, because the master user of a managed service often has ADMIN on only one of these two roles. */
@@ -82,7 +79,9 @@ export async function checkAdminUser(
   endpoint: Endpoint,
   host: HostAndPort,
 ) {
-  const [privileges] = await query<AdminPrivileges>(ADMIN_PRIVILEGES)
+  const [privileges] = await query<AdminPrivileges>(ADMIN_PRIVILEGES, [
+    adminUser.needsAdminOption ? 'SET' : 'MEMBER',
+  ])
   const { createsRoles = false, seesSessions = false, canTerminateSessions = false } = privileges ?? {}
   const name = identifier(adminUser.name)
   const toTerminateSessions = `GRANT pg_signal_backend TO ${name};`

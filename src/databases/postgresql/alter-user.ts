@@ -25,6 +25,7 @@ function statementsOf(user: string, change: Change): readonly string[] {
     case 'removePassword':
       return [`ALTER ROLE ${user} NOLOGIN PASSWORD NULL`]
     case 'writeMarker':
+      return change.validUntil === undefined ? [] : [`ALTER ROLE ${user} ${validUntil(change.validUntil)}`]
     case 'copySettings':
     case 'retrySettings':
     case 'removeLifetime':
@@ -42,12 +43,15 @@ function statementsOf(user: string, change: Change): readonly string[] {
         `ALTER ROLE ${user} ${change.role === undefined ? 'RESET role' : `SET role = ${literal(change.role)}`}`,
         ...change.databases.map((name) => `ALTER ROLE ${user} IN DATABASE ${identifier(name)} RESET role`),
       ]
-    case 'setPassword': {
-      const until = Number.isFinite(change.validUntil) ? toTimestamp(change.validUntil) : 'infinity'
-      return [`ALTER ROLE ${user} LOGIN PASSWORD ${literal(change.verifier)} VALID UNTIL ${literal(until)}`]
-    }
+    case 'setPassword':
+      return [
+        `ALTER ROLE ${user} LOGIN PASSWORD ${literal(change.verifier)} ${validUntil(change.validUntil)}`,
+      ]
   }
 }
+
+const validUntil = (time: number): string =>
+  `VALID UNTIL ${literal(Number.isFinite(time) ? toTimestamp(time) : 'infinity')}`
 
 /**
  * How long a change waits for a lock. `ofLocking` applies to locking a user. Any user can block changes to itself with an

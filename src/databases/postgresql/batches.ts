@@ -19,7 +19,7 @@ const MAX_FAILURES = 100
 export interface DatabaseObject {
   /** Quoted, and with its schema. */
   readonly name: string
-  /** The value of `pg_class.relkind`. Absent for a schema. */
+  /** The value of `pg_class.relkind`. Absent for a schema or a routine. */
   readonly relkind?: string
   /** False if the object's owner has revoked from itself the privileges that the usual lock requires. */
   readonly isLockable?: boolean
@@ -28,7 +28,7 @@ export interface DatabaseObject {
 /** The column `isLockable` for the relation `c`. */
 export const IS_LOCKABLE = `has_table_privilege(relowner, c.oid, CASE relkind WHEN 'S' THEN 'SELECT' ELSE 'UPDATE, DELETE, TRUNCATE' END) AS "isLockable"`
 
-/** The statements that lock the objects until the transaction ends. Schemas are not locked. */
+/** The statements that lock the objects until the transaction ends. Schemas and routines are not locked. */
 function toLock(objects: readonly DatabaseObject[]): readonly string[] {
   const { tables, sequences, others } = Object.groupBy(objects, lockKindOf)
   const namesOf = (group: readonly DatabaseObject[]) => group.map(({ name }) => name)
@@ -47,7 +47,7 @@ function toLock(objects: readonly DatabaseObject[]): readonly string[] {
 }
 
 function lockKindOf({ relkind, isLockable }: DatabaseObject) {
-  if (relkind === undefined) return 'schemas'
+  if (relkind === undefined) return 'unlocked'
   if (isLockable && (relkind === 'r' || relkind === 'p')) return 'tables'
   return isLockable && relkind === 'S' ? 'sequences' : 'others'
 }

@@ -1,5 +1,6 @@
 /** Finds what an access level cannot do in one database, and suggests a fix. */
 
+import type { Bypasses } from './bypasses/bypasses.ts'
 import { identifier } from './client.ts'
 import { type DatabaseContext, type Level, type Source, whereIs, whereToRun } from './database-context.ts'
 import { WHY_UNSAFE } from './escalations.ts'
@@ -33,6 +34,10 @@ export function lacksPrivilege(context: DatabaseContext, level: Level): string {
     ELSE has_table_privilege(${role}, c.oid, 'INSERT') OR ${isWithheld(context)} END)`
 }
 
+/** Like `lacksPrivilege`, but without the relations that would be a bypass: see `Bypasses.staysClosed`. */
+const missesPrivilege = (context: DatabaseContext, level: Level, { staysClosed }: Bypasses): string =>
+  [lacksPrivilege(context, level), ...staysClosed.map((condition) => `NOT (${condition})`)].join(' AND ')
+
 /**
  * Describes what the access level cannot read or write, for its own users. The text omits the cause and the fix, which
  * could show them how to escalate their privileges.
@@ -41,11 +46,12 @@ export async function describeMissingPrivileges(
   context: DatabaseContext,
   level: Level,
   granted: Granted,
+  bypasses: Bypasses,
 ): Promise<readonly string[]> {
   // A source counts even if it is a user that mintonce manages.
   const isRelevant = (group: Group) =>
     isApplications(context, group) || granted.sources.some(({ name }) => name === group.owner)
-  const denied = (await findObjects(context, lacksPrivilege(context, level))).filter(isRelevant)
+  const denied = (await findObjects(context, missesPrivilege(context, level, bypasses))).filter(isRelevant)
   const withheld = level === 'write' ? await findObjects(context, isWithheld(context)) : []
   return [
     ...(denied.length > 0 ? [`This user cannot ${level} ${countObjects(denied)}${whereIs(context)}.`] : []),
@@ -58,8 +64,9 @@ export async function warnOfMissingPrivileges(
   context: DatabaseContext,
   level: Level,
   granted: Granted,
+  bypasses: Bypasses,
 ): Promise<readonly string[]> {
-  const lacks = lacksPrivilege(context, level)
+  const lacks = missesPrivilege(context, level, bypasses)
   const groups = await findObjects(context, lacks)
   const sourceOf = ({ owner }: Group) => granted.sources.find(({ name }) => name === owner)
   const role = identifier(context.catalog.roles[level].name)

@@ -48,7 +48,7 @@ export interface Granted {
 export const isPromoted = ({ promotedRoles }: Granted, role: string): boolean =>
   promotedRoles.some(({ name }) => name === role)
 
-const isBusy = ({ rejection }: Ungranted): boolean => rejection instanceof Blocked
+export const isBusy = ({ rejection }: Ungranted): boolean => rejection instanceof Blocked
 
 /**
  * Lets new access levels connect. For each source that the admin user may act as, it then sets default privileges and grants

@@ -1,4 +1,5 @@
 /** All SQL that mintonce asks a user to run on PostgreSQL goes through this file. */
+import { visible } from '../../core/text.ts'
 
 /**
  * The first statement of all printed SQL. Without it, any account that can create objects could overload a function or an
@@ -15,6 +16,21 @@ export const toSafeStatements = (statements: readonly string[]): readonly string
 
 /** Returns the result of `toSafeStatements` on one line, for a message. */
 export const printSql = (statements: readonly string[]): string => toSafeStatements(statements).join(' ')
+
+/**
+ * Escapes the invisible characters in the quoted identifiers of a name. The status would replace them, and the SQL would then
+ * name another object.
+ */
+export const toPrintable = (name: string): string =>
+  name.replace(/"(?:[^"]|"")*"/g, (quoted) => {
+    if (visible(quoted) === quoted) return quoted
+    const escaped = [...quoted].map((each) =>
+      visible(each) === each && each !== '\\'
+        ? each
+        : `\\${each.charCodeAt(0).toString(16).padStart(4, '0')}`,
+    )
+    return `U&${escaped.join('')}`
+  })
 
 /** Wraps `body` in a DO statement, with a dollar-quote tag that no name in `body` can close. */
 export function toDoBlock(body: string): string {

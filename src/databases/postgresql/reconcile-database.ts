@@ -1,8 +1,9 @@
-/** Reconciles one of the application's databases: grants what is missing, and reports on each access level. */
+/** Reconciles one of the application's databases: grants what is missing, closes bypasses, and reports on each level. */
 
 import type { Access } from '../../k8s/crds/account-set.ts'
 import type { LevelReport, LevelReports } from '../access.ts'
 import { Blocked } from '../errors.ts'
+import { type Bypasses, closeBypasses } from './bypasses/bypasses.ts'
 import { identifier } from './client.ts'
 import {
   type DatabaseContext,
@@ -102,22 +103,29 @@ async function reportOnLevels(
   const warningsOfUsers = levels.length > 0 ? await warnOfPrivilegesBeyondLevel(context) : undefined
   const reports: { [level in Access]?: LevelReport } = {}
   for (const level of levels) {
-    const warnings = [...(await findWarnings(context, level, granted)), ...(ofOtherOwners.get(level) ?? [])]
+    const bypasses = await closeBypasses(context, level, granted)
+    const warnings = [
+      ...(await findWarnings(context, level, granted, bypasses)),
+      ...(ofOtherOwners.get(level) ?? []),
+    ]
     const { hasDefaults, marker } = after.roles[level]
     // `problem` is a grant that the admin user could not make. It is only a warning if the access level is usable anyway,
     // because it has default privileges from some source or has finished its first grants.
     const isOfUse = hasDefaults || marker?.grants === 'done'
     const finding = problem && isOfUse ? { warnings: [problem, ...warnings] } : { failure: problem, warnings }
     const hasFindings = problem !== undefined || warnings.length > 0
-    const missingRights = hasFindings ? await describeMissingPrivileges(context, level, granted) : []
+    const missingRights = hasFindings
+      ? await describeMissingPrivileges(context, level, granted, bypasses)
+      : []
     // The roles in `memberOf` that are unsafe to combine with `write`. The sweep grants them to no further user.
     const withheldRoles = level === 'write' ? await findUnsafeMemberships(context) : []
     reports[level] = {
       ...finding,
       missingRights,
+      bypasses: bypasses.reasons,
       warningsOfUsers,
       withheldRoles,
-      isUnfinished: busy.length > 0,
+      isUnfinished: busy.length > 0 || bypasses.isUnfinished,
     }
   }
   return reports
@@ -127,6 +135,7 @@ async function findWarnings(
   context: DatabaseContext,
   level: Level,
   granted: Granted,
+  bypasses: Bypasses,
 ): Promise<readonly string[]> {
   const { desiredAccess, actors } = context
   const missingOwners = desiredAccess.owners.filter((name) => !actors.some((actor) => actor.name === name))
@@ -138,8 +147,9 @@ async function findWarnings(
     ...(await warnOfEscalations(context, level, granted)),
     ...(level === 'write' && granted.withheldTemp ? [granted.withheldTemp] : []),
     ...(await warnOfExcessPrivileges(context, level)),
+    ...bypasses.warnings,
     ...warnOfLostDefaults(context, level, granted),
-    ...(await warnOfMissingPrivileges(context, level, granted)),
+    ...(await warnOfMissingPrivileges(context, level, granted, bypasses)),
     ...(isMainDatabase(context)
       ? await warnOfLeftDatabase(context, level)
       : await warnOfMissingConnect(context, level)),
@@ -215,6 +225,7 @@ export function mergeReports(reports: readonly LevelReports[]): LevelReports {
       failure: parts.find(({ failure }) => failure)?.failure,
       warnings: [...new Set(parts.flatMap(({ warnings }) => warnings))],
       missingRights: parts.flatMap(({ missingRights = [] }) => missingRights),
+      bypasses: [...new Set(parts.flatMap(({ bypasses = [] }) => bypasses))],
       warningsOfUsers: new Map(parts.flatMap(({ warningsOfUsers = [] }) => [...warningsOfUsers])),
       withheldRoles: parts.flatMap(({ withheldRoles = [] }) => withheldRoles),
       isUnfinished: parts.some(({ isUnfinished }) => isUnfinished),

@@ -3,7 +3,7 @@
  * both follow these decisions. Each one is about the state after the grants, including memberships that are still to come.
  *
  * The policy only withholds. It never revokes an existing privilege, because an application may depend on it.
- * `escalations.ts` warns about those instead.
+ * `escalations.ts` warns about those instead. For the few privileges that the operator does revoke, see `bypasses/`.
  */
 import { Rejection } from '../errors.ts'
 import { identifier, type Query } from './client.ts'

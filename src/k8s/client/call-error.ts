@@ -5,10 +5,13 @@ import { ExplainedError } from '../../core/message.ts'
 export class CallError extends ExplainedError {
   /** The HTTP status, if there was a response. */
   readonly status: number | undefined
+  /** The name of the object that a 404 reports as missing. A resource that is not served gives a 404 without one. */
+  readonly missingName: string | undefined
 
-  constructor(message: string, status?: number) {
+  constructor(message: string, status?: number, missingName?: string) {
     super(message)
     this.status = status
+    this.missingName = missingName
   }
 }
 
@@ -18,8 +21,8 @@ export class RequestError extends CallError {
   readonly reason: string
 
   constructor(what: string, cause: unknown) {
-    const status = cause instanceof CallError ? cause.status : undefined
-    super(`could not ${what}${status ? ` (${status})` : ''}: ${describeError(cause)}`, status)
+    const { status, missingName }: Partial<CallError> = cause instanceof CallError ? cause : {}
+    super(`could not ${what}${status ? ` (${status})` : ''}: ${describeError(cause)}`, status, missingName)
     this.reason = cause instanceof CallError ? cause.message : `no answer (${describeError(cause)})`
   }
 }

@@ -41,7 +41,8 @@ export async function send<T>(
     const response = await fetch(toRequest(request, signal))
     if (response.ok) return await read(response)
     const status = parseJson(await readObject(response))
-    throw new CallError(describeRejection(request, status) || 'rejected', response.status)
+    const missingName = response.status === 404 ? textAt(status, 'details', 'name') : undefined
+    throw new CallError(describeRejection(request, status) || 'rejected', response.status, missingName)
   } catch (error) {
     throw new RequestError(request.what, error)
   } finally {

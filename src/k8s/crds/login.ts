@@ -33,6 +33,10 @@ export const findCondition = ({ status }: Login, wanted: LoginCondition['type'])
 
 export const readyCondition = (login: Login) => findCondition(login, 'Ready')
 
+/** Whether the Login waits for an account whose password it retires, and not for the one that it delivers. */
+export const isRevoking = ({ status }: Login): boolean =>
+  status?.retiring?.some(({ name }) => status.waitingFor === `credential/${name}`) === true
+
 /** The workloads that have no ready pod after a password change. Only version 0.8.0 sets `wasServing` to false. */
 export const listDownWorkloads = (restarts: readonly WorkloadRestart[] = []): readonly string[] =>
   restarts.filter(({ wasServing, hasReadyPod }) => wasServing && !hasReadyPod).map(({ workload }) => workload)

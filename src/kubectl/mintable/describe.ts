@@ -1,5 +1,6 @@
 /** Describes a Credential for the list that `kubectl mint` prints and for shell completion. */
 import type { Credential } from '../../client/client.ts'
+import { describeOrigin } from '../../core/expired.ts'
 
 /**
  * Whether the Credential is a team. This compares the names, because `spec.person` is also set when a member reads the
@@ -15,5 +16,5 @@ export function describeCredential(credential: Credential): string {
   if (isTeam(credential)) return 'team'
   const { application, user } = credential.spec
   const about = application ? `${application.kind} ${application.name}` : `user ${user}`
-  return `${about}, ${credential.status.password.origin}`
+  return `${about}, ${describeOrigin(credential)}`
 }

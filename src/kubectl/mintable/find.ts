@@ -3,11 +3,11 @@ import { isName } from '../../client/address.ts'
 import { send } from '../../client/call.ts'
 import type { Credential } from '../../client/client.ts'
 import type { Fetch } from '../../core/deps.ts'
-import { createCalls } from '../calls.ts'
+import { type Called, createCalls } from '../calls.ts'
 import type { Connection } from '../connection.ts'
 import { EXIT, KubectlError } from '../exit-codes.ts'
 import { BASE_URL } from '../kubectl.ts'
-import { isPersonal } from './describe.ts'
+import { isPersonal, isTeam } from './describe.ts'
 import { askForPermissions, type Permissions } from './permissions.ts'
 import { tryPermissions } from './trials.ts'
 
@@ -21,6 +21,8 @@ export interface MintableAccount {
   readonly name: string
   /** The account's Credential. Undefined if it cannot be read or does not exist yet. */
   readonly credential: Credential | undefined
+  /** The error that minting would give, if this is a team and the caller is blocked. */
+  readonly block?: string | undefined
 }
 
 export interface Found {
@@ -65,12 +67,30 @@ export async function findInNamespace(cluster: ClusterSearch, namespace: string)
   if (permissions.to !== 'names') {
     const credentials = listed.ok ? listed.value : []
     const accounts = credentials.map((credential) => ({ name: credential.metadata.name, credential }))
-    return { ...found, accounts, missing: [] }
+    return { ...found, accounts: await markBlocked(cluster, namespace, accounts), missing: [] }
   }
   const read = await inBatches(permissions.names, (name) => readAccount(cluster, namespace, name))
   const missing = permissions.names.filter((_, index) => read[index] === undefined)
-  return { ...found, accounts: read.filter((account) => account !== undefined), missing }
+  const accounts = read.filter((account) => account !== undefined)
+  return { ...found, accounts: await markBlocked(cluster, namespace, accounts), missing }
 }
+
+/** Marks the teams if the caller is blocked. One dry run shows that for the whole namespace. */
+async function markBlocked(
+  cluster: ClusterSearch,
+  namespace: string,
+  accounts: readonly MintableAccount[],
+): Promise<readonly MintableAccount[]> {
+  const teams = accounts.filter(({ credential }) => credential && isTeam(credential))
+  const block = teams[0] && findBlock(await tryToMint(cluster, namespace, teams[0].name))
+  return block ? accounts.map((each) => (teams.includes(each) ? { ...each, block } : each)) : accounts
+}
+
+const tryToMint = (cluster: ClusterSearch, namespace: string, name: string) =>
+  callsFor(cluster, namespace, name).issue('mint', { dryRun: true }, cluster.limitMs)
+
+const findBlock = (trial: Called<unknown>): string | undefined =>
+  !trial.ok && trial.failureCode === 'PersonBlocked' ? trial.lines[0] : undefined
 
 /**
  * Finds which names the caller may mint: from Kubernetes, or by dry runs with `--server`. `listed` is undefined if the
@@ -85,8 +105,7 @@ function findPermissions(
   const askKubernetes = () => askForPermissions(fetchOf(cluster), { verb: 'mint', group, namespace })
   if (!server) return askKubernetes()
 
-  const trial = (name: string) =>
-    callsFor(cluster, namespace, name).issue('mint', { dryRun: true }, cluster.limitMs)
+  const trial = (name: string) => tryToMint(cluster, namespace, name)
   return tryPermissions(trial, async () => {
     if (listed) {
       const names = listed.filter((each) => !isPersonal(each)).map(({ metadata }) => metadata.name)
@@ -104,12 +123,12 @@ async function readAccount(
   namespace: string,
   name: string,
 ): Promise<MintableAccount | undefined> {
-  const calls = callsFor(cluster, namespace, name)
-  const read = await calls.get(cluster.limitMs)
+  const read = await callsFor(cluster, namespace, name).get(cluster.limitMs)
   if (read.ok) return { name, credential: read.value }
   // The caller may not be permitted to read it, and an application's account has no Credential until a password is minted.
-  const trial = await calls.issue('mint', { dryRun: true }, cluster.limitMs)
-  return !trial.ok && trial.code === EXIT.notFound ? undefined : { name, credential: undefined }
+  const trial = await tryToMint(cluster, namespace, name)
+  if (!trial.ok && trial.code === EXIT.notFound) return undefined
+  return { name, credential: undefined, block: findBlock(trial) }
 }
 
 export interface Search {

@@ -6,7 +6,8 @@ import { isName } from '../../client/address.ts'
 import { send } from '../../client/call.ts'
 import type { Answer } from '../../client/client.ts'
 import type { Fetch } from '../../core/deps.ts'
-import { at, own, textsOf } from '../../core/json.ts'
+import { at, listAt } from '../../core/json.ts'
+import { matchesAction, namesInRule } from '../../k8s/rbac.ts'
 import type { PluginVerb } from '../flags.ts'
 import { BASE_URL } from '../kubectl.ts'
 
@@ -30,8 +31,9 @@ export async function askForPermissions(fetch: Fetch, question: Question): Promi
   const answer = await review(fetch, 'SelfSubjectRulesReview', { namespace: question.namespace })
   if (!answer.ok) return { to: 'unknown' }
 
-  const rules = [at(answer.value, 'status', 'resourceRules')].flat().filter((rule) => allows(rule, question))
-  const namesOfRules = rules.map((rule) => textsOf(own(rule, 'resourceNames')))
+  const namesOfRules = listAt(answer.value, 'status', 'resourceRules')
+    .filter((rule) => matchesAction(rule, toAction(question)))
+    .map(namesInRule)
   if (namesOfRules.some((names) => names.length === 0)) return { to: 'all' }
 
   // A webhook authorizer, as on EKS and GKE, cannot list its rules. It still answers a single question.
@@ -40,20 +42,15 @@ export async function askForPermissions(fetch: Fetch, question: Question): Promi
   return { to: 'names', names: [...new Set(namesOfRules.flat())].filter(isName).sort(), isComplete }
 }
 
-/**
- * Whether a rule allows the verb on Credentials. As in RBAC, the wildcard can stand for a resource, but not for only
- * its subresource.
- */
-function allows(rule: unknown, { verb, group }: Question): boolean {
-  const has = (field: string, ...wanted: readonly string[]) =>
-    textsOf(own(rule, field)).some((value) => value === '*' || wanted.includes(value))
-  return (
-    has('verbs', 'create') && has('apiGroups', group) && has('resources', `credentials/${verb}`, `*/${verb}`)
-  )
-}
+const toAction = ({ verb, group }: Question) => ({
+  verb: 'create',
+  group,
+  resource: 'credentials',
+  subresource: verb,
+})
 
-async function isAllowedAll(fetch: Fetch, { verb, group, namespace }: Question): Promise<boolean> {
-  const resourceAttributes = { verb: 'create', group, resource: 'credentials', subresource: verb, namespace }
+async function isAllowedAll(fetch: Fetch, question: Question): Promise<boolean> {
+  const resourceAttributes = { ...toAction(question), namespace: question.namespace }
   const answer = await review(fetch, 'SelfSubjectAccessReview', { resourceAttributes })
   return answer.ok && at(answer.value, 'status', 'allowed') === true
 }

@@ -3,6 +3,7 @@
  * list for its password. The list is therefore printed to standard error, and the command fails with a usage error.
  */
 import { formatColumns } from '../../core/columns.ts'
+import { isOldUser } from '../../core/imported.ts'
 import { visible } from '../../core/text.ts'
 import type { Unnamed } from '../command-line.ts'
 import { type Connection, openConnection } from '../connection.ts'
@@ -57,8 +58,15 @@ async function listMintable(
   const search = await findElsewhere(cluster, namespace)
   if (!search) return [...nothingHere, ASK_FOR_NAMESPACE]
   const elsewhere = search.found.filter(hasMintable)
+  const blocked = [here, ...search.found].filter((each) => isBlocked(each) && !hasMintable(each))
   if (elsewhere.length > 0)
-    return [...toTable(elsewhere), ...listCaveats(elsewhere), ...noteGaps(search), HOW_TO_LOG_IN]
+    return [
+      ...toTable(elsewhere),
+      ...listCaveats([...elsewhere, ...blocked]),
+      ...noteGaps(search),
+      HOW_TO_LOG_IN,
+    ]
+  if (blocked.length > 0) return [NOTHING_FOUND, ...listCaveats(blocked), ...noteGaps(search)]
   const nothingElsewhere = 'Nothing was found in other namespaces.'
   return [...nothingHere, nothingElsewhere, ...noteGaps(search), ...adviseOnPermissions(here)]
 }
@@ -74,9 +82,10 @@ async function listEverywhere(cluster: ClusterSearch, here: Found): Promise<read
   const notes = [...listCaveats(all), ...gaps]
   return all.some(hasMintable)
     ? [...toTable(all), ...notes, HOW_TO_LOG_IN]
-    : ['Nothing that you can mint was found.', ...notes, ...adviseOnPermissions(here)]
+    : [NOTHING_FOUND, ...notes, ...(all.some(isBlocked) ? [] : adviseOnPermissions(here))]
 }
 
+const NOTHING_FOUND = 'Nothing that you can mint was found.'
 const HOW_TO_LOG_IN =
   'To log in, add the name and a command such as "-- psql". For a graphical client, add the name and --hold.'
 const ASK_FOR_NAMESPACE =
@@ -95,9 +104,12 @@ function noteGaps({ isCut, failed }: Search): string[] {
 const isDelivered = ({ credential }: MintableAccount): boolean => credential?.spec.deliverTo !== undefined
 
 function isMintable(account: MintableAccount): boolean {
-  const { credential } = account
-  return !credential || !(isPersonal(credential) || isDelivered(account))
+  const { credential, block } = account
+  if (block) return false
+  return !credential || !(isPersonal(credential) || isDelivered(account) || isOldUser(credential))
 }
+
+const isBlocked = ({ accounts }: Found): boolean => accounts.some(({ block }) => block)
 
 const hasMintable = ({ accounts }: Found): boolean => accounts.some(isMintable)
 
@@ -131,8 +143,9 @@ function adviseOnNamespace({ permissions, mayList, accounts, missing }: Found): 
     : []
 }
 
-function adviseOnPermissions({ permissions, missing, isOfToken }: Found): string[] {
-  if (permissions.to === 'all' || missing.length > 0) return []
+function adviseOnPermissions(found: Found): string[] {
+  const { permissions, missing, isOfToken } = found
+  if (permissions.to === 'all' || missing.length > 0 || isBlocked(found)) return []
   return isOfToken
     ? ['If you should be in a team, ask an administrator for its name, and try to mint it.']
     : ['If you should be in a team, send an administrator the output of "kubectl auth whoami".']
@@ -145,6 +158,7 @@ function listCaveats(all: readonly Found[]): string[] {
         `You have permission to mint ${name}, but the namespace ${namespace} has no such account or team. Ask an administrator whether it was removed.`,
     ),
   )
+  lines.push(...new Set(all.flatMap(({ accounts }) => accounts.flatMap(({ block }) => block ?? []))))
   if (all.some(({ accounts }) => accounts.some(isDelivered)))
     lines.push('Accounts whose passwords go to a Login are left out.')
   const partial = all.find(({ permissions }) => permissions.to === 'names' && !permissions.isComplete)

@@ -32,7 +32,8 @@ export async function tryPermissions(
 
 async function isAllowed(trial: Trial, name: string): Promise<boolean> {
   const answer = await trial(name)
-  if (answer.ok) return true
+  // A block is checked after the permission.
+  if (answer.ok || answer.failureCode === 'PersonBlocked') return true
   if (answer.status === 403) return false
   // These responses are about the account, and come only after the permission was granted.
   if (answer.code === EXIT.notFound || answer.code === EXIT.conflict || answer.status === 422) return true

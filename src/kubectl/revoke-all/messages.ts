@@ -1,6 +1,7 @@
 /** The messages of `--person` and `--everyone`: why Credentials were not revoked, and the final summary. */
 import type { Credential } from '../../client/client.ts'
 import { shellWord } from '../../core/text.ts'
+import { suggestByUsername } from '../by-username.ts'
 import type { RevokeAll } from '../command-line.ts'
 import type { Attempt } from '../exit-codes.ts'
 import { isUnapplied } from '../wait.ts'
@@ -16,7 +17,7 @@ export const fullName = ({ metadata }: Credential): string => `${metadata.namesp
 export const describeSubject = ({ subject }: Search): string =>
   'person' in subject ? shellWord(subject.person) : `the team ${subject.team}`
 
-const describePlace = ({ allNamespaces, namespace }: Search): string =>
+export const describePlace = ({ allNamespaces, namespace }: Search): string =>
   allNamespaces ? 'in any namespace' : `in the namespace ${namespace}`
 
 /**
@@ -42,6 +43,7 @@ export function explainUnknownName(search: Search, listed: readonly Credential[]
   return [
     `error: no credential ${describePlace(search)} names ${describeSubject(search)}. Nothing was revoked`,
     ...suggest([...new Set([...holders, ...findNearNames(subject.person, names)])]),
+    ...suggestByUsername(subject.person, listed, search),
     `Give the whole name in Kubernetes, as a Credential's spec.person or status.history shows it.${allNamespaces ? '' : ' -A searches all namespaces.'}`,
   ]
 }
@@ -86,6 +88,9 @@ export function warnOfUnconfirmed(credential: Credential): string {
   const doubt = isUnapplied(credential) ? 'has not applied' : 'has not confirmed'
   return `warning: ${fullName(credential)} was revoked earlier, but the engine ${doubt} that, so the password may still work. Leave out --wait=0 to see why`
 }
+
+export const suggestBlock = (search: Search): string =>
+  `${describeSubject(search)} may be able to mint again. To prevent that in teams, add --block.`
 
 export const SUGGEST_WAIT =
   'Accounts that were already revoked were not checked. Leave out --wait=0 to revoke them again, in case a user was unlocked manually.'

@@ -2,21 +2,25 @@
 
 import { lacksAccountSet } from '../../client/applied.ts'
 import type { Credential } from '../../client/client.ts'
+import { sleep } from '../../core/time-limit.ts'
+import { BLOCK_SETTLES_MS } from '../../credentials/team/block.ts'
 import type { Connection } from '../connection.ts'
 import { EXIT, type ExitCode } from '../exit-codes.ts'
 import type { Io } from '../io.ts'
 import { adviseOnOpenSessions, adviseOnPoolers } from '../open-sessions.ts'
 import { WHAT_NEXT } from '../output.ts'
 import { isApplied, isUnapplied } from '../wait.ts'
+import { blockPerson } from './block.ts'
 import { needsRepeat, orderForComparison, passwordStateOf } from './choose.ts'
 import { awaitEngines, findSurvivors, firstLineOf, judgeWithoutWait, reportObstacles } from './confirm.ts'
-import { type Context, createContext } from './context.ts'
+import { type Context, createContext, LIST_TIMEOUT_MS } from './context.ts'
 import { checkLostMembers } from './lost-members.ts'
 import {
   explainUnknownName,
   fullName,
   type Search,
   SUGGEST_WAIT,
+  suggestBlock,
   summarize,
   warnOfDoubts,
   warnOfLogin,
@@ -28,12 +32,9 @@ import { warnOfSessions } from './sessions.ts'
  * Revokes the passwords of a person or a team, and returns the exit code. After several failures, that is the lowest of
  * their codes. It throws a KubectlError only before any change.
  */
-export async function revokeAll(
-  search: Search,
-  { mintService, namedCluster }: Pick<Connection, 'mintService' | 'namedCluster'>,
-  io: Io,
-): Promise<number> {
-  const { subject, dryRun } = search
+export async function revokeAll(search: Search, connection: Connection, io: Io): Promise<number> {
+  const { subject, dryRun, block } = search
+  const { mintService, namedCluster } = connection
   const codes: ExitCode[] = []
   const context = createContext(search, mintService, io, () =>
     codes.push(dryRun ? EXIT.failed : EXIT.unknown),
@@ -41,32 +42,60 @@ export async function revokeAll(
   const { say } = context
   const listed = await context.list()
   if (!listed.ok) {
-    for (const line of [...listed.lines, 'Nothing was revoked.']) say(line)
+    for (const line of [...listed.lines, `Nothing was ${block ? 'blocked or ' : ''}revoked.`]) say(line)
     return listed.code
   }
   // Check the cluster even if nothing matches, because that result would be about the wrong cluster too.
   const doubt = await namedCluster?.check(async () => orderForComparison(listed.value, subject))
   if (doubt) say(doubt)
 
-  const unknownName = explainUnknownName(search, listed.value)
-  if (unknownName) {
-    // The name may have dropped out of a history.
-    for (const line of [...unknownName, ...warnOfSessions(search, listed.value)]) say(line)
-    const { exits } = await checkLostMembers(listed.value, endOfWait(search), context)
-    return exits[0] ?? EXIT.notFound
-  }
-
   const cancelWarning = dryRun
     ? undefined
     : io.whenInterrupted('interrupted. Some passwords may still work: run the command again.')
-  const { progress, exits, ...counts } = await revokeAndConfirm(listed.value, context)
+  const exits =
+    block && 'person' in subject
+      ? await blockAndRevoke(subject.person, listed.value, connection, context)
+      : await revokeSubject(listed.value, context)
   cancelWarning?.()
+  return [...codes, ...exits].toSorted((one, other) => one - other)[0] ?? EXIT.done
+}
 
+/** Blocks the person even if no Credential names them, because they may never have minted. Returns the exit codes. */
+async function blockAndRevoke(
+  person: string,
+  first: readonly Credential[],
+  connection: Connection,
+  context: Context,
+): Promise<readonly ExitCode[]> {
+  const { search, list, say } = context
+  const { blocked, lines, exits } = await blockPerson(person, first, search, connection)
+  // Only a later list has the passwords of the requests that were in progress.
+  const needsList = blocked.length > 0 && !search.dryRun
+  const later = needsList ? await sleep(BLOCK_SETTLES_MS).then(() => list(LIST_TIMEOUT_MS)) : undefined
+  const codes = [...exits, ...(await revokeSubject(later?.ok ? later.value : first, context))]
+  for (const line of lines) say(line)
+  if (!later || later.ok) return codes
+  say(`error: cannot tell whether a password was minted just before the block: ${firstLineOf(later)}`)
+  return [...codes, EXIT.notReported]
+}
+
+/** Revokes the subject's passwords, reports the result, and returns the exit codes of the failures. */
+async function revokeSubject(listed: readonly Credential[], context: Context): Promise<readonly ExitCode[]> {
+  const { search, say } = context
+  const unknownName = explainUnknownName(search, listed)
+  if (unknownName) {
+    // The name may have dropped out of a history.
+    for (const line of [...unknownName, ...warnOfSessions(search, listed)]) say(line)
+    const { exits } = await checkLostMembers(listed, endOfWait(search), context)
+    return [exits[0] ?? EXIT.notFound]
+  }
+
+  const { progress, exits, ...counts } = await revokeAndConfirm(listed, context)
   const { revoked, repeated, failed } = progress
   reportFailures(progress, context)
   say(summarize(search, { ...counts, revoked: revoked.size, repeated: repeated.size, failed: failed.size }))
-  codes.push(...exits, ...[...failed.values()].map(({ code }) => code))
-  return codes.toSorted((one, other) => one - other)[0] ?? EXIT.done
+  if ('person' in search.subject && !search.block) say(suggestBlock(search))
+  return [...exits, ...[...failed.values()].map(({ code }) => code)]
 }
 
 /** Returns when a wait that starts now ends. Undefined if the command does not wait. */

@@ -3,6 +3,7 @@
  * `MINTONCE_SERVER` exported for staging, `--context prod` would otherwise be ignored.
  */
 import type { Credential } from '../../client/client.ts'
+import type { Fetch } from '../../core/deps.ts'
 import { whenAborted } from '../../core/time-limit.ts'
 import type { Env } from '../../k8s/node-files.ts'
 import { EXIT, KubectlError } from '../exit-codes.ts'
@@ -96,7 +97,7 @@ function describeRemoval({ given, env }: Options): string {
 async function compareInTime(options: Options, read: ReadCredentials): Promise<Comparison> {
   const signal = AbortSignal.timeout(LIMIT_MS)
   try {
-    return await Promise.race([compareUntilKnown(options, read, signal), whenAborted(signal)])
+    return await Promise.race([openAndCompare(options, read, signal), whenAborted(signal)])
   } catch (error) {
     if (error instanceof KubectlError && error.exitCode === EXIT.usage) throw error
     const why = signal.aborted ? `the check took more than ${LIMIT_MS / 1000} seconds` : causeOf(error)
@@ -110,13 +111,20 @@ function causeOf(error: unknown): string {
   return cause ?? 'kubectl cannot use that cluster. Check your kubeconfig'
 }
 
-async function compareUntilKnown(
+async function openAndCompare(
   { open }: Options,
   read: ReadCredentials,
   signal: AbortSignal,
 ): Promise<Comparison> {
   const [cluster, credentials] = await Promise.all([open(), read(signal)])
-  const fetch = (request: Request) => cluster.fetch(new Request(request, { signal }))
+  return compareUntilKnown((request) => cluster.fetch(new Request(request, { signal })), credentials)
+}
+
+/** Compares the first few Credentials with the cluster that `fetch` calls, until one of them decides. */
+export async function compareUntilKnown(
+  fetch: Fetch,
+  credentials: readonly Credential[],
+): Promise<Comparison> {
   let comparison: Comparison = { is: 'unknown', why: 'no Credential could be read to compare them' }
   for (const credential of credentials.slice(0, MAX_CREDENTIALS)) {
     comparison = await compareWithCluster(fetch, credential)

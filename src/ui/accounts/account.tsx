@@ -3,33 +3,39 @@
 import { useState } from 'hono/jsx/dom'
 import { findApplied } from '../../client/applied.ts'
 import type { Address, Credential } from '../../client/client.ts'
-import { capitalize, visible } from '../../core/text.ts'
+import { hasPassword, isPlaintext } from '../../client/password-state.ts'
+import { findExpiry } from '../../core/expired.ts'
+import { visible } from '../../core/text.ts'
 import { useWebUi } from '../context.ts'
 import { IssueDialog } from '../issue/dialog.tsx'
-import type { IssueRequest } from '../issue/request.ts'
+import type { IssueRequest, Verb } from '../issue/request.ts'
 import { useLive } from '../live.ts'
 import { CopyButton } from '../parts/copy.tsx'
-import { DeliveryLink, Link } from '../parts/link.tsx'
-import { Badge, Card, Fact, Mark, When } from '../parts/marks.tsx'
+import { DeliveryLink } from '../parts/link.tsx'
+import { Badge, Card, Fact, FullTime, Mark } from '../parts/marks.tsx'
 import { ReadState } from '../parts/states.tsx'
 import { ObjectTitle } from '../parts/titles.tsx'
-import { routeToLogin } from '../route.ts'
+import { OBJECT_PACE } from '../poll.ts'
 import { TeamAccess } from '../teams/access.tsx'
-import { describePerson, hasPersonsName, hasTeamsName } from '../teams/people.ts'
+import { describePerson, hasTeamsName } from '../teams/people.ts'
 import { exactly, plural } from '../time.ts'
 import { History } from './history.tsx'
+import { Notices, RejectionNotice } from './notices.tsx'
 import { chooseOffers } from './offers.ts'
-import { RotateCommand } from './rotate-command.tsx'
-import { describeState, describeWorks, hasPassword, isPlaintext } from './summary.ts'
-
-const PAUSE_MS = 2000
+import { describeState, describeWorks, findEnd } from './summary.ts'
+import { useTrial } from './trial.ts'
 
 export function Account({ namespace, name }: Address) {
   const { api, settings } = useWebUi()
-  const live = useLive(() => api.credentials.get({ namespace, name }), PAUSE_MS)
+  const live = useLive(() => api.credentials.get({ namespace, name }), OBJECT_PACE)
   const [request, setRequest] = useState<IssueRequest | undefined>(undefined)
+  const [attempt, setAttempt] = useState(0)
   const { value: credential } = live
-  const offers = credential ? chooseOffers(credential) : {}
+  const offers = credential ? chooseOffers(credential, api.now()) : {}
+  const mint = useTrial('mint', offers.mint ? credential : undefined, attempt)
+  const revoke = useTrial('revoke', offers.revoke ? credential : undefined, attempt)
+  const open = (verb: Verb) => () => setRequest(credential && { verb, shown: credential })
+  const retry = () => setAttempt(attempt + 1)
   return (
     <div class="view">
       <ObjectTitle list="Accounts" section="accounts" namespace={namespace} name={name}>
@@ -37,32 +43,31 @@ export function Account({ namespace, name }: Address) {
         {credential && ['proxy', 'sandbox'].includes(settings.caller.from) && (
           <CopyButton what="link" text={() => location.href} />
         )}
-        {credential && offers.revoke && (
-          <button
-            type="button"
-            class="danger"
-            onClick={() => setRequest({ verb: 'revoke', shown: credential })}
-          >
+        {/* A revocation may be urgent, so its button does not wait for the trial. */}
+        {offers.revoke && !revoke.rejection && (
+          <button key="revoke" type="button" class="danger" onClick={open('revoke')}>
             {offers.revoke}
           </button>
         )}
-        {credential && offers.mint && (
-          <button
-            type="button"
-            class="primary"
-            onClick={() => setRequest({ verb: 'mint', shown: credential })}
-          >
+        {offers.mint && mint.isDone && !mint.rejection && (
+          <button key="mint" type="button" class="primary" onClick={open('mint')}>
             {offers.mint}
           </button>
         )}
       </ObjectTitle>
       <ReadState live={live} what={`the account ${name}`} />
+      {offers.mint && mint.rejection && (
+        <RejectionNotice key="mint" verb="mint" rejection={mint.rejection} onRetry={retry} />
+      )}
+      {offers.revoke && revoke.rejection && (
+        <RejectionNotice key="revoke" verb="revoke" rejection={revoke.rejection} onRetry={retry} />
+      )}
       {credential && <Details credential={credential} />}
       {request && (
         <IssueDialog
           request={request}
           live={live}
-          onAnswer={live.refresh}
+          onAnswer={live.invalidate}
           onClose={() => setRequest(undefined)}
         />
       )}
@@ -71,21 +76,10 @@ export function Account({ namespace, name }: Address) {
 }
 
 function Details({ credential }: { readonly credential: Credential }) {
-  const { deliverTo } = credential.spec
-  const { message } = credential.status.password
   const isTeam = hasTeamsName(credential)
   return (
     <div class="view">
-      {message && <p class="notice waiting">{capitalize(visible(message))}.</p>}
-      {deliverTo && (
-        <p class="notice">
-          This password is managed by the Login{' '}
-          <DeliveryLink to={routeToLogin(deliverTo)}>{visible(deliverTo)}</DeliveryLink>. Minting it here
-          would lock the application out. To get a new password, run <RotateCommand login={deliverTo} />.
-        </p>
-      )}
-      {isTeam && <p class="muted">This is a team. Each member gets their own database user and password.</p>}
-      {hasPersonsName(credential) && <PersonNotice credential={credential} />}
+      <Notices credential={credential} />
       <div class="columns">
         <Card title={isTeam ? 'Your account' : 'Details'}>
           <Facts credential={credential} />
@@ -99,19 +93,11 @@ function Details({ credential }: { readonly credential: Credential }) {
   )
 }
 
-function PersonNotice({ credential: { metadata, spec } }: { readonly credential: Credential }) {
-  return (
-    <p class="notice">
-      This account belongs to a team member. You cannot mint it here, because the database would attribute
-      your activity to that person. To get your own password, open the team{' '}
-      <Link to={{ section: 'accounts', namespace: metadata.namespace, name: spec.team }}>{spec.team}</Link>.
-    </p>
-  )
-}
-
 function Facts({ credential }: { readonly credential: Credential }) {
   const { user, person, address, format, maxExpirationSeconds, accountSet, application } = credential.spec
-  const { password, sessions } = credential.status
+  const { notAfter } = credential.spec
+  const { sessions } = credential.status
+  const end = findEnd(credential)
   const { namespace } = credential.metadata
   return (
     <dl>
@@ -122,8 +108,15 @@ function Facts({ credential }: { readonly credential: Credential }) {
         <Mark {...describeWorks(credential)} />
         <p class="muted">{visible(findApplied(credential)?.message ?? '')}</p>
       </Fact>
-      {hasPassword(credential) && (
-        <Fact name="Expires">{password.expiresAt ? <When at={password.expiresAt} /> : 'Never'}</Fact>
+      {(end || hasPassword(credential)) && (
+        <Fact name={findExpiry(credential) ? 'Expired' : 'Expires'}>
+          {end ? <FullTime at={end} /> : 'Never'}
+        </Fact>
+      )}
+      {notAfter && (
+        <Fact name="End date">
+          <FullTime at={notAfter} />
+        </Fact>
       )}
       {person && <Fact name="Person">{visible(describePerson(credential))}</Fact>}
       <Fact name="User">

@@ -6,6 +6,7 @@ import { useMemo } from 'hono/jsx/dom'
 import type { Credential } from '../../client/client.ts'
 import { useWebUi } from '../context.ts'
 import { FILTERS, type FilterName, type Selection } from './select.ts'
+import { parseDays } from './selection-url.ts'
 
 export interface FiltersProps {
   readonly credentials: readonly Credential[]
@@ -30,7 +31,8 @@ export function Filters({ credentials, selection, onSelect }: FiltersProps) {
     onSelect({ ...selection, filters: filters.includes(name) ? others : [...others, name] })
   }
   function setDays(text: string): void {
-    if (/^\d+$/.test(text)) onSelect({ ...selection, oldAfterDays: Number(text) })
+    const days = parseDays(text)
+    if (days !== undefined) onSelect({ ...selection, oldAfterDays: days })
   }
 
   return (
@@ -61,6 +63,7 @@ export function Filters({ credentials, selection, onSelect }: FiltersProps) {
           <input
             type="number"
             min="0"
+            step="any"
             aria-label="Minimum age in days"
             value={oldAfterDays}
             onInput={(event) => setDays(typed(event))}

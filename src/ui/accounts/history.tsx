@@ -1,7 +1,8 @@
 /** The timeline on the page of an account, which shows the Credential's `status.history`. */
 import type { Credential } from '../../client/client.ts'
+import { findExpiryInHistory } from '../../core/expired.ts'
 import { visible } from '../../core/text.ts'
-import { When } from '../parts/marks.tsx'
+import { FullTime } from '../parts/marks.tsx'
 import { absolute } from '../time.ts'
 
 const WORDS = new Map([
@@ -16,19 +17,37 @@ export function History({ entries }: { readonly entries: Credential['status']['h
   if (entries.length === 0) return <p class="muted">This password has not been minted or revoked yet.</p>
   return (
     <ol class="timeline">
-      {entries.map(({ operation, at, by, impersonator, expiresAt, reason }, index) => (
-        <li key={`${entries.length - index} ${at}`} class={operation === 'Mint' ? 'good' : 'neutral'}>
-          <p>
-            <strong>{WORDS.get(operation) ?? operation}</strong> by {visible(by)}
-            {impersonator && `, impersonated by ${visible(impersonator)}`}
-          </p>
-          {reason && <p>Reason: {visible(reason)}</p>}
-          <p class="muted">
-            <When at={at} /> · {absolute(at)}
-            {expiresAt && `, valid until ${absolute(expiresAt)}`}
-          </p>
-        </li>
+      {entries.map((entry, index) => (
+        <Operation
+          key={`${entries.length - index} ${entry.at}`}
+          entry={entry}
+          expiredAt={findExpiryInHistory(entries, index)}
+        />
       ))}
     </ol>
+  )
+}
+
+interface OperationProps {
+  readonly entry: Credential['status']['history'][number]
+  readonly expiredAt: string | undefined
+}
+
+function Operation({ entry, expiredAt }: OperationProps) {
+  const { operation, by, impersonator, expiresAt, reason } = entry
+  const at = expiredAt ?? entry.at
+  return (
+    <li class={operation === 'Mint' ? 'good' : 'neutral'}>
+      <p>
+        <strong>{expiredAt ? 'Expired' : (WORDS.get(operation) ?? operation)}</strong>
+        {!expiredAt && ` by ${visible(by)}`}
+        {impersonator && `, impersonated by ${visible(impersonator)}`}
+      </p>
+      {reason && <p>Reason: {visible(reason)}</p>}
+      <p class="muted">
+        <FullTime at={at} />
+        {expiresAt && `, valid until ${absolute(expiresAt)}`}
+      </p>
+    </li>
   )
 }

@@ -9,14 +9,13 @@ import { isForbidden } from '../failures.ts'
 import { useLive } from '../live.ts'
 import { Empty, ReadState } from '../parts/states.tsx'
 import { describeScope, ListTitle, readField } from '../parts/titles.tsx'
+import { LIST_PACE } from '../poll.ts'
 import { saveFile } from '../save-file.ts'
 import { plural } from '../time.ts'
 import { toCsv } from './csv.ts'
 import { Filters } from './filters.tsx'
 import { type Selection, selectRows, sortRows } from './select.ts'
 import { AccountTable } from './table.tsx'
-
-const PAUSE_MS = 5000
 
 interface SelectionProps {
   readonly selection: Selection
@@ -29,7 +28,7 @@ export function AccountList({
   onSelect,
 }: SelectionProps & { readonly namespace: string }) {
   const { api } = useWebUi()
-  const live = useLive(() => api.credentials.list(namespace), PAUSE_MS)
+  const live = useLive(() => api.credentials.list(namespace), LIST_PACE)
   const { value: credentials, failure } = live
   return (
     <div class="view">
@@ -39,7 +38,11 @@ export function AccountList({
         section="accounts"
         namespace={namespace}
       />
-      <ReadState live={live} what={`accounts ${describeScope(namespace)}`} />
+      <ReadState
+        live={live}
+        what={`accounts ${describeScope(namespace)}`}
+        instead="Select a different namespace, open an account by name"
+      />
       {isForbidden(failure) && <OpenByName namespace={namespace} />}
       {credentials?.length === 0 && (
         <Empty title={`No accounts found ${describeScope(namespace)}`}>

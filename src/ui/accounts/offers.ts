@@ -1,10 +1,13 @@
 /**
  * Chooses the mint and revoke buttons on the page of an account. Minting is not offered for an account that a Login
- * uses, or under the name of a team member, who mints under the team's name. Permissions are not considered.
+ * uses, for the old user of an import, after the end date, or under the name of a team member, who mints under the team's
+ * name. `trial.ts` then checks the user's permissions.
  */
 import type { Credential } from '../../client/client.ts'
+import { hasPassword } from '../../client/password-state.ts'
+import { isOldUser } from '../../core/imported.ts'
 import { hasPersonsName, hasTeamsName } from '../teams/people.ts'
-import { hasPassword } from './summary.ts'
+import { belongsToLogin, hasEnded } from './summary.ts'
 
 /** The labels of an account's buttons. A button without a label is not offered. */
 export interface Offers {
@@ -12,10 +15,15 @@ export interface Offers {
   readonly revoke?: string | undefined
 }
 
-export function chooseOffers(credential: Credential): Offers {
-  if (hasTeamsName(credential))
-    return { mint: 'Mint my password…', revoke: hasPassword(credential) ? 'Revoke my password…' : undefined }
-  const belongsToLogin = credential.spec.deliverTo !== undefined
-  const isMintable = !belongsToLogin && !hasPersonsName(credential)
-  return { mint: isMintable ? 'Mint…' : undefined, revoke: 'Revoke…' }
+export function chooseOffers(credential: Credential, now: number): Offers {
+  const isMintable =
+    !belongsToLogin(credential) &&
+    !hasPersonsName(credential) &&
+    !isOldUser(credential) &&
+    !hasEnded(credential, now)
+  if (!hasTeamsName(credential)) return { mint: isMintable ? 'Mint…' : undefined, revoke: 'Revoke…' }
+  return {
+    mint: isMintable ? 'Mint my password…' : undefined,
+    revoke: hasPassword(credential) ? 'Revoke my password…' : undefined,
+  }
 }

@@ -1,16 +1,9 @@
 /** Searching, filtering and sorting for the accounts table. */
 import { findApplied } from '../../client/applied.ts'
 import type { Credential } from '../../client/client.ts'
+import { findBirth, findMinter, findReason, hasPassword, isPlaintext } from '../../client/password-state.ts'
 import { DAY, secondsUntil } from '../time.ts'
-import {
-  describeState,
-  describeWorks,
-  findBirth,
-  findMinter,
-  findReason,
-  hasPassword,
-  isPlaintext,
-} from './summary.ts'
+import { describeState, describeWorks, findEnd } from './summary.ts'
 
 export interface Selection {
   readonly search: string
@@ -61,7 +54,7 @@ export const COLUMNS = {
   works: { label: 'Password', key: (credential) => describeWorks(credential).label },
   age: { label: 'Age', key: findBirth },
   by: { label: 'Minted by', key: findMinter },
-  ends: { label: 'Expires', key: ({ status }) => status.password.expiresAt },
+  ends: { label: 'Expires', key: findEnd },
   login: { label: 'Login', key: ({ spec }) => spec.deliverTo },
 } satisfies Record<string, { label: string; key: (credential: Credential) => string | undefined }>
 
@@ -79,6 +72,7 @@ function toRow(credential: Credential): Row {
     `${metadata.namespace}/${metadata.name}`,
     spec.user,
     describeState(credential).label,
+    describeWorks(credential).label,
     findMinter(credential),
     spec.person,
     findReason(credential),

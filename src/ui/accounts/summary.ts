@@ -1,23 +1,16 @@
 /** The account summary that the web UI shows in the table and in the detail view. */
 import { findApplied, lacksAccountSet } from '../../client/applied.ts'
 import type { Credential } from '../../client/client.ts'
+import { hasPassword, isPlaintext } from '../../client/password-state.ts'
+import { findExpiry } from '../../core/expired.ts'
 import { isWholeTeam } from '../teams/people.ts'
+import { secondsUntil } from '../time.ts'
 import type { Labelled } from '../tone.ts'
-
-/** Whether somebody may know a password of the account. That is assumed for an origin that a later version adds. */
-export function hasPassword({ status: { password } }: Credential): boolean {
-  return password.origin === 'NotIssued' ? password.setElsewhere === true : password.origin !== 'Revoked'
-}
-
-/** Whether somebody may be able to log in. A revoked password still counts until the engine has confirmed the revocation. */
-export function mayHaveAccess(credential: Credential): boolean {
-  const isRevoked = credential.status.password.origin === 'Revoked'
-  return isRevoked ? findApplied(credential)?.status !== 'True' : hasPassword(credential)
-}
 
 export function describeState(credential: Credential): Labelled {
   if (isWholeTeam(credential)) return { tone: 'neutral', label: 'Team' }
   const { origin, overdue, changedOutside } = credential.status.password
+  if (findExpiry(credential)) return { tone: 'neutral', label: 'Expired' }
   if (overdue) return { tone: 'bad', label: 'Overdue' }
   if (changedOutside) return { tone: 'bad', label: 'Changed outside' }
   if (origin === 'Minted') return { tone: 'good', label: 'Minted' }
@@ -31,6 +24,7 @@ export function describeState(credential: Credential): Labelled {
 export function describeWorks(credential: Credential): Labelled {
   const applied = findApplied(credential)
   const isRevoked = credential.status.password.origin === 'Revoked'
+  if (credential.status.lockedAt) return { tone: 'neutral', label: 'Locked' }
   // Only some engines expire a password on their own.
   if (credential.status.password.overdue) return { tone: 'waiting', label: 'May still work' }
   if (applied?.status === 'True' && isRevoked && isPlaintext(credential))
@@ -41,25 +35,28 @@ export function describeWorks(credential: Credential): Labelled {
   if (applied?.status === 'False') {
     if (applied.reason !== 'Pending' && !lacksAccountSet(applied))
       return { tone: 'bad', label: 'Not applied' }
-    return { tone: 'waiting', label: isRevoked ? 'May still work' : 'Pending' }
+    if (isRevoked) return { tone: 'waiting', label: 'May still work' }
+    // The engine may have applied the password long ago. An AccountSet that is missing, for example, reports nothing.
+    return { tone: 'waiting', label: hasPassword(credential) ? 'May work' : 'Pending' }
   }
   if (isWholeTeam(credential)) return { tone: 'neutral', label: 'Per person' }
   return { tone: 'neutral', label: hasPassword(credential) || isRevoked ? 'Not reported' : 'No password' }
 }
 
-export const isPlaintext = ({ spec }: Credential): boolean => spec.format === 'plaintext'
+/** When the password expires, or has expired. */
+export const findEnd = (credential: Credential): string | undefined =>
+  findExpiry(credential) ?? credential.status.password.expiresAt
 
-/** When the current password was set. Undefined if there is no password or the time was not recorded. */
-export const findBirth = (credential: Credential): string | undefined =>
-  hasPassword(credential) ? credential.status.password.at : undefined
+/** Whether the end date of the account or its team has passed. */
+export const hasEnded = ({ spec: { notAfter } }: Credential, now: number): boolean =>
+  notAfter !== undefined && secondsUntil(notAfter, now) <= 0
 
-/** Who minted the current password. */
-export const findMinter = ({ status: { password } }: Credential): string | undefined =>
-  password.origin === 'Minted' ? password.by : undefined
+const LOGIN_CONTROLLER = /^system:serviceaccount:[^:]+:mintonce-logins$/
 
-/** The reason given for the last operation. Undefined if the password was changed externally afterward. */
-export const findReason = ({ status: { password, history } }: Credential): string | undefined =>
-  password.at === undefined ? undefined : history[0]?.reason
+/** Whether a Login uses the account. With `--consent rbac`, the account names none, and only its history shows that. */
+export const belongsToLogin = ({ spec, status }: Credential): boolean =>
+  spec.deliverTo !== undefined ||
+  LOGIN_CONTROLLER.test(status.history.find(({ operation }) => operation === 'Mint')?.by ?? '')
 
 /** Shortens a username for a narrow column: `system:serviceaccount:ci:deploy` becomes `ci:deploy`. */
 export const shortenUser = (username: string): string => username.replace(/^system:serviceaccount:/, '')

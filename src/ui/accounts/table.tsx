@@ -3,6 +3,7 @@
  * cells of a row must be in the order of `COLUMNS` in `select.ts`.
  */
 import type { Credential } from '../../client/client.ts'
+import { findBirth, findMinter, hasPassword, isPlaintext } from '../../client/password-state.ts'
 import { visible } from '../../core/text.ts'
 import { useWebUi } from '../context.ts'
 import { DeliveryLink, Link } from '../parts/link.tsx'
@@ -13,15 +14,7 @@ import { describePerson } from '../teams/people.ts'
 import { roughly, secondsUntil } from '../time.ts'
 import type { FiltersProps } from './filters.tsx'
 import { COLUMNS, type ColumnName } from './select.ts'
-import {
-  describeState,
-  describeWorks,
-  findBirth,
-  findMinter,
-  hasPassword,
-  isPlaintext,
-  shortenUser,
-} from './summary.ts'
+import { describeState, describeWorks, findEnd, shortenUser } from './summary.ts'
 
 interface TableProps extends FiltersProps {
   readonly showsNamespace: boolean
@@ -78,7 +71,8 @@ function AccountRow({ credential, showsNamespace }: RowProps) {
       </td>
       <td data-label="Minted by">{minter ? <span title={minter}>{shortenUser(minter)}</span> : <None />}</td>
       <td data-label="Expires" class="nowrap">
-        <When at={credential.status.password.expiresAt} />
+        <When at={findEnd(credential)} />
+        <EndDate at={credential.spec.notAfter} />
       </td>
       <td data-label="Login">
         {deliverTo ? (
@@ -113,6 +107,15 @@ function Name({ credential, showsNamespace }: RowProps) {
       <span class="muted">{prefix}</span>
       <Link to={to}>{name}</Link> {isPlaintext(credential) && <Badge tone="waiting" label="Plaintext" />}
     </div>
+  )
+}
+
+function EndDate({ at }: { readonly at: string | undefined }) {
+  if (!at) return null
+  return (
+    <p class="muted">
+      End date <When at={at} />
+    </p>
   )
 }
 

@@ -2,20 +2,21 @@
 import type { Address } from '../../client/client.ts'
 import { visible } from '../../core/text.ts'
 import type { AccountSet, StrayUser, TeamStatus, UserStatus } from '../../k8s/crds/account-set.ts'
+import { listOtherUsers } from '../../k8s/crds/other-users.ts'
 import { useWebUi } from '../context.ts'
 import { useLive } from '../live.ts'
 import { Link } from '../parts/link.tsx'
 import { Card, Fact, Mark, None } from '../parts/marks.tsx'
 import { ReadState } from '../parts/states.tsx'
 import { ObjectTitle } from '../parts/titles.tsx'
+import { OBJECT_PACE } from '../poll.ts'
 import { saveFile } from '../save-file.ts'
 import { plural } from '../time.ts'
 import type { Tone } from '../tone.ts'
 import { ResourceList } from './list.tsx'
-import { describeUnnamed, listOtherUsers, toOtherUsersCsv } from './other-users.ts'
+import { describeUnnamed, toOtherUsersCsv } from './other-users.ts'
 import { describeReadiness, findCondition } from './resources.ts'
 
-const PAUSE_MS = 2000
 const TONES: Readonly<Record<string, Tone>> = { Applied: 'good', Failed: 'bad' }
 
 const readMessage = (set: AccountSet): string =>
@@ -40,7 +41,7 @@ export const AccountSetList = ({ namespace }: { readonly namespace: string }) =>
 
 export function AccountSetDetails({ namespace, name }: Address) {
   const { api } = useWebUi()
-  const live = useLive(() => api.accountSets.get({ namespace, name }), PAUSE_MS)
+  const live = useLive(() => api.accountSets.get({ namespace, name }), OBJECT_PACE)
   const { value: set } = live
   const { users = [], teams = [], strayUsers = [] } = set?.status ?? {}
   return (

@@ -8,9 +8,8 @@ import { Link } from '../parts/link.tsx'
 import { Mark } from '../parts/marks.tsx'
 import { Empty, ReadState } from '../parts/states.tsx'
 import { describeScope, ListTitle, type ListTitleProps } from '../parts/titles.tsx'
+import { LIST_PACE } from '../poll.ts'
 import { describeReadiness } from './resources.ts'
-
-const PAUSE_MS = 5000
 
 interface ListProps<T> extends ListTitleProps {
   readonly list: (namespace: string) => Promise<Answer<readonly T[]>>
@@ -20,12 +19,12 @@ interface ListProps<T> extends ListTitleProps {
 
 export function ResourceList<T extends Login | AccountSet>({ list, columns, ...heading }: ListProps<T>) {
   const { title, section, namespace } = heading
-  const live = useLive(() => list(namespace), PAUSE_MS)
+  const live = useLive(() => list(namespace), LIST_PACE)
   const what = `${title} ${describeScope(namespace)}`
   return (
     <div class="view">
       <ListTitle {...heading} />
-      <ReadState live={live} what={what} />
+      <ReadState live={live} what={what} instead="Select a different namespace" />
       {live.value?.length === 0 && (
         <Empty title={`No ${title} found ${describeScope(namespace)}`}>
           Try another namespace, or clear the field to view all namespaces.

@@ -1,17 +1,23 @@
 /** The read-only pages for Logins: the list, and the details of one with the progress of its rotation. */
 import type { Address } from '../../client/client.ts'
-import type { Login } from '../../k8s/crds/login.ts'
+import { fullName, type Login } from '../../k8s/crds/login.ts'
+import { RotateCommand } from '../accounts/rotate-command.tsx'
 import { useWebUi } from '../context.ts'
 import { useLive } from '../live.ts'
 import { Link } from '../parts/link.tsx'
 import { Badge, Card, Fact, Mark, None, When } from '../parts/marks.tsx'
 import { ReadState, Warnings } from '../parts/states.tsx'
 import { ObjectTitle } from '../parts/titles.tsx'
+import { OBJECT_PACE } from '../poll.ts'
 import { ResourceList } from './list.tsx'
-import { describeReadiness, findCondition } from './resources.ts'
+import {
+  describeReadiness,
+  describeSchedule,
+  describeUse,
+  findCondition,
+  findMainAccount,
+} from './resources.ts'
 import { listSteps } from './steps.ts'
-
-const PAUSE_MS = 2000
 
 const AccountLink = ({ namespace, name }: Address) => (
   <Link to={{ section: 'accounts', namespace, name }}>{name}</Link>
@@ -35,7 +41,7 @@ export const LoginList = ({ namespace }: { readonly namespace: string }) => (
 
 export function LoginDetails({ namespace, name }: Address) {
   const { api } = useWebUi()
-  const live = useLive(() => api.logins.get({ namespace, name }), PAUSE_MS)
+  const live = useLive(() => api.logins.get({ namespace, name }), OBJECT_PACE)
   const { value: login } = live
   return (
     <div class="view">
@@ -45,10 +51,15 @@ export function LoginDetails({ namespace, name }: Address) {
       {login && (
         <div class="columns">
           <Card title="Details">
-            <Facts login={login} />
+            <Facts key={fullName(findMainAccount(login))} login={login} />
           </Card>
           <Card title="Rotation">
-            <Steps login={login} />
+            <div class="view">
+              <Steps login={login} />
+              <p>
+                To rotate the password, run <RotateCommand login={fullName(login.metadata)} />.
+              </p>
+            </div>
           </Card>
         </div>
       )}
@@ -65,7 +76,14 @@ function listWarnings(login: Login): readonly string[] {
 function Facts({ login }: { readonly login: Login }) {
   const { metadata, spec, status } = login
   const { names, namespace = metadata.namespace } = spec.credentials
-  const { schedule, suspend } = spec.rotation ?? {}
+  const { api } = useWebUi()
+  // The Login has neither the AccountSet, nor a revocation that its controller has yet to notice.
+  const account = useLive(() => api.credentials.get(findMainAccount(login)), {
+    ...OBJECT_PACE,
+    endsOnDenial: true,
+  })
+  const accountSet = account.value?.spec.accountSet
+  const current = account.staleSince ? undefined : account.value
   return (
     <dl>
       <Fact name="State">
@@ -78,16 +96,19 @@ function Facts({ login }: { readonly login: Login }) {
         {names.map((name) => (
           <p key={name}>
             <AccountLink namespace={namespace} name={name} />{' '}
-            {name === status?.active?.name && <Badge tone="good" label="In use" />}
+            {name === status?.active?.name && <Badge {...describeUse(login, current)} />}
             {status?.retiring?.some((each) => each.name === name) && (
               <Badge tone="waiting" label="Retiring" />
             )}
           </p>
         ))}
       </Fact>
-      <Fact name="Schedule">
-        {schedule ? <code>{suspend ? `${schedule} (suspended)` : schedule}</code> : 'On request only'}
-      </Fact>
+      {accountSet && (
+        <Fact name="AccountSet">
+          <Link to={{ section: 'account-sets', namespace, name: accountSet }}>{accountSet}</Link>
+        </Fact>
+      )}
+      <Fact name="Schedule">{describeSchedule(login)}</Fact>
       <Fact name="Last rotation">
         <When at={status?.lastRotationTime} />
       </Fact>
@@ -104,9 +125,19 @@ function Steps({ login }: { readonly login: Login }) {
     'Not reconciled yet. Check that the Login controller is installed.'
   const waitingFor = login.status?.waitingFor
   const tones = { done: 'good', current: describeReadiness(login).tone, ahead: 'neutral' }
+  const steps = listSteps(login)
+  if (steps.length === 0) {
+    const isReady = findCondition(login, 'Ready')?.status === 'True'
+    return (
+      <div class="view">
+        <p>No rotation in progress.</p>
+        <p class={isReady ? 'muted' : `notice ${tones.current}`}>{message}</p>
+      </div>
+    )
+  }
   return (
     <ol class="timeline">
-      {listSteps(login).map(({ title, state }) => (
+      {steps.map(({ title, state }) => (
         <li
           key={title}
           class={`${tones[state]} ${state}`}

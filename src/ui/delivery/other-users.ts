@@ -1,31 +1,13 @@
 /** The users that an access review would miss, because they have no Credential. */
 
+import { formatCsv } from '../../core/csv.ts'
 import type { AccountSet } from '../../k8s/crds/account-set.ts'
-import { formatCsv } from '../csv.ts'
+import { countUnnamed, listOtherUsers } from '../../k8s/crds/other-users.ts'
 import { plural } from '../time.ts'
-
-/**
- * Lists the other users that the status names. One with an ownership marker is included even if it is not among the
- * first 20.
- */
-export function listOtherUsers({
-  status,
-}: AccountSet): readonly { readonly name: string; readonly remark?: string }[] {
-  const { names = [], orphaned = [] } = status?.otherUsers ?? {}
-  const owners = new Map(orphaned.map(({ name, accountSet }) => [name, accountSet]))
-  return [...new Set([...names, ...owners.keys()])].map((name) => {
-    const owner = owners.get(name)
-    if (owner === undefined) return { name }
-    return {
-      name,
-      remark: `Its ownership marker refers to the AccountSet ${owner}, which does not manage this server from this cluster.`,
-    }
-  })
-}
 
 /** Says how many other users the status counts but does not name. Undefined if it names them all. */
 export function describeUnnamed(set: AccountSet): string | undefined {
-  const unnamed = (set.status?.otherUsers?.count ?? 0) - listOtherUsers(set).length
+  const unnamed = countUnnamed(set)
   return unnamed > 0 ? `${plural(unnamed, 'more user')} not listed.` : undefined
 }
 

@@ -1,11 +1,13 @@
 /** Shows what minting or revoking will replace, before the request is sent. */
 
 import { useRef, useState } from 'hono/jsx/dom'
+import type { Credential } from '../../client/client.ts'
+import { hasPassword, isPlaintext } from '../../client/password-state.ts'
 import { adviseOnPooler } from '../../core/pooler.ts'
 import { visible } from '../../core/text.ts'
 import { UNLISTED_REPLICAS } from '../../core/unchecked-replicas.ts'
 import { RotateCommand } from '../accounts/rotate-command.tsx'
-import { hasPassword, isPlaintext } from '../accounts/summary.ts'
+import { belongsToLogin } from '../accounts/summary.ts'
 import { useWebUi } from '../context.ts'
 import { describeLoss, titleBefore } from './messages.ts'
 import { checkReason, needsReason } from './reason.ts'
@@ -21,16 +23,15 @@ interface ConfirmProps {
 
 export function Confirm({ request: { verb, shown }, isSent, onConfirm, onCancel }: ConfirmProps) {
   const { api } = useWebUi()
-  const ttlOptions = offerTtls(shown.spec.maxExpirationSeconds)
+  const [ttlOptions] = useState(() => offerTtls(shown.spec, api.now()))
   const [chosen, setChosen] = useState(0)
   const isMint = verb === 'mint'
-  const { deliverTo, accountSet } = shown.spec
-  const endsSessions = accountSet !== undefined && !shown.status.keepsSessions
   const reasonField = useRef<HTMLInputElement>(null)
   const [reasonProblem, setReasonProblem] = useState<string | undefined>(undefined)
   const isReasonRequired = needsReason(verb, shown)
 
-  function confirm(): void {
+  function confirm(event: Event): void {
+    event.preventDefault()
     const reason = reasonField.current?.value.trim() ?? ''
     const problem = checkReason(reason, isReasonRequired)
     setReasonProblem(problem)
@@ -39,7 +40,7 @@ export function Confirm({ request: { verb, shown }, isSent, onConfirm, onCancel 
   }
 
   return (
-    <div class="view">
+    <form class="view" onSubmit={confirm}>
       <h2 id="dialog-title" tabIndex={-1}>
         {titleBefore(verb, shown)}
       </h2>
@@ -78,36 +79,42 @@ export function Confirm({ request: { verb, shown }, isSent, onConfirm, onCancel 
       {isMint && isPlaintext(shown) && (
         <p>This account uses the plaintext format. The password will be stored in its Secret.</p>
       )}
-      {!isMint && isPlaintext(shown) && (
+      {!isMint && <Consequences shown={shown} />}
+      <div class="buttons">
+        <button type="button" disabled={isSent} onClick={onCancel}>
+          Cancel
+        </button>
+        <button type="submit" class={isMint ? 'primary' : 'primary danger'} disabled={isSent}>
+          {isSent ? 'Sending…' : isMint ? 'Mint' : 'Revoke'}
+        </button>
+      </div>
+    </form>
+  )
+}
+
+/** What a revocation does besides invalidating the password, and what it leaves. */
+function Consequences({ shown }: { readonly shown: Credential }) {
+  const { deliverTo, accountSet } = shown.spec
+  const { keepsSessions, hasUnlistedReplicas, clientHost } = shown.status
+  const endsSessions = accountSet !== undefined && !keepsSessions
+  return (
+    <div class="view">
+      {isPlaintext(shown) && (
         <p class="notice bad">
           This account uses the plaintext format, so a new password will be stored in its Secret. Anyone who
           can read the Secret can still log in.
         </p>
       )}
-      {!isMint && (
-        <p>{endsSessions ? 'Open sessions will be terminated.' : 'Open sessions will not be terminated.'}</p>
-      )}
-      {!isMint && shown.status.hasUnlistedReplicas && <p class="notice bad">{UNLISTED_REPLICAS}.</p>}
-      {!isMint && shown.status.clientHost && <p>{adviseOnPooler(shown.status.clientHost)}.</p>}
-      {!isMint && deliverTo && hasPassword(shown) && (
+      <p>{endsSessions ? 'Open sessions will be terminated.' : 'Open sessions will not be terminated.'}</p>
+      {hasUnlistedReplicas && <p class="notice bad">{UNLISTED_REPLICAS}.</p>}
+      {clientHost && <p>{adviseOnPooler(clientHost)}.</p>}
+      {belongsToLogin(shown) && hasPassword(shown) && (
         <p class="notice bad">
-          This password is managed by the Login {visible(deliverTo)}. If the application is using it, it will
-          be locked out until you run <RotateCommand login={deliverTo} />.
+          This password is managed by {deliverTo ? `the Login ${visible(deliverTo)}` : 'a Login'}. If the
+          application is using it, it will be locked out until you run{' '}
+          {deliverTo ? <RotateCommand login={deliverTo} /> : <code>mintonce rotate</code>}.
         </p>
       )}
-      <div class="buttons">
-        <button type="button" disabled={isSent} onClick={onCancel}>
-          Cancel
-        </button>
-        <button
-          type="button"
-          class={isMint ? 'primary' : 'primary danger'}
-          disabled={isSent}
-          onClick={confirm}
-        >
-          {isSent ? 'Sending…' : isMint ? 'Mint' : 'Revoke'}
-        </button>
-      </div>
     </div>
   )
 }

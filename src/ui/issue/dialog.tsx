@@ -5,13 +5,15 @@ import { reasonOf } from '../../client/applied.ts'
 import type { Answer, Credential, Failure, Issued } from '../../client/client.ts'
 import { useWebUi } from '../context.ts'
 import { explainWrite } from '../failures.ts'
-import type { Live } from '../live.ts'
 import { SignInButton } from '../parts/states.tsx'
+import type { Live } from '../poll.ts'
+import { hasPersonsName } from '../teams/people.ts'
 import { Confirm } from './confirm.tsx'
 import { titleAfter } from './messages.ts'
 import { describeProgress } from './progress.ts'
 import type { IssueRequest } from './request.ts'
 import { Result } from './result.tsx'
+import { SlotsInUse } from './slots.tsx'
 
 interface DialogProps {
   readonly request: IssueRequest
@@ -68,7 +70,8 @@ export function IssueDialog({ request, live, onAnswer, onClose }: DialogProps) {
   /** Reopens the dialog if necessary, because Chromium does not let a page cancel a second Escape. */
   const handleClose = () => (wouldLoseAnswer() ? dialog.current?.showModal() : onClose())
 
-  const progress = answer?.ok && describeProgress({ ...request, issued: answer.value.status }, live.value)
+  const progress = answer?.ok && describeProgress({ ...request, issued: answer.value.status }, live)
+  const sparesSlots = hasPersonsName(shown) && shown.spec.slot === undefined
 
   return (
     <dialog
@@ -84,15 +87,17 @@ export function IssueDialog({ request, live, onAnswer, onClose }: DialogProps) {
       {answer?.ok === false && <Rejected verb={verb} failure={answer.failure} onClose={close} />}
       {answer?.ok && progress && (
         <Result
-          title={titleAfter(verb, shown, progress.isIneffective)}
+          title={titleAfter(verb, shown, progress.stage)}
           issued={answer.value}
           warnings={answer.warnings.filter((warning) => isWorthShowing(warning, answer.value))}
           progress={progress}
-          isStale={live.failure !== undefined}
+          staleSince={live.staleSince}
           isEscapeBlocked={isEscapeBlocked}
           onClaim={finish}
           onClose={close}
-        />
+        >
+          {sparesSlots && <SlotsInUse member={shown} />}
+        </Result>
       )}
     </dialog>
   )

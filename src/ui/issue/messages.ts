@@ -1,11 +1,12 @@
 /** The dialog's messages about whose password changes. Under a team's name, it is only the caller's own. */
 import type { Credential } from '../../client/client.ts'
+import { findMinter, hasPassword, isPlaintext, mayHaveAccess } from '../../client/password-state.ts'
+import { findExpiry } from '../../core/expired.ts'
 import { visible } from '../../core/text.ts'
-import { findMinter, hasPassword, isPlaintext, mayHaveAccess } from '../accounts/summary.ts'
 import { hasTeamsName } from '../teams/people.ts'
 import { relative } from '../time.ts'
-
-type Verb = 'mint' | 'revoke'
+import type { Stage } from './progress.ts'
+import type { Verb } from './request.ts'
 
 export function titleBefore(verb: Verb, shown: Credential): string {
   const { name } = shown.metadata
@@ -13,15 +14,19 @@ export function titleBefore(verb: Verb, shown: Credential): string {
   return verb === 'mint' ? `Mint a password for ${name}` : `Revoke the password for ${name}`
 }
 
-/**
- * Returns the title of the result. `isIneffective` means that the change is stored, but is known not to have taken
- * effect.
- */
-export function titleAfter(verb: Verb, shown: Credential, isIneffective = false): string {
+/** Returns the title of the result. It calls a password revoked only once the database has confirmed that. */
+export function titleAfter(verb: Verb, shown: Credential, stage: Stage): string {
   const { name } = shown.metadata
   if (verb === 'mint') return `Your password for ${name}`
-  if (isIneffective) return `The revocation of ${name} has not taken effect`
-  return hasTeamsName(shown) ? `Revoked your password for ${name}` : `Revoked the password for ${name}`
+  const password = `${hasTeamsName(shown) ? 'your' : 'the'} password for ${name}`
+  return {
+    waiting: `Revoking ${password}…`,
+    applied: `Revoked ${password}`,
+    partial: `Sessions of ${name} may survive the revocation`,
+    unconfirmed: `The revocation of ${name} is stored, but not confirmed`,
+    ineffective: `The revocation of ${name} has not taken effect`,
+    superseded: `${name} has changed since the revocation`,
+  }[stage]
 }
 
 export function describeLoss(verb: Verb, shown: Credential, now: number): string {
@@ -40,8 +45,8 @@ function describeOldPassword(verb: Verb, shown: Credential, now: number): string
 
 function describeNoPassword(shown: Credential, user: string): string {
   if (mayHaveAccess(shown))
-    return `The database has not confirmed the last revocation. The old password for user ${user} may still work.`
+    return `The database has not confirmed the ${findExpiry(shown) ? 'expiry' : 'last revocation'}. The old password for user ${user} may still work.`
   if (isPlaintext(shown) && shown.status.password.origin === 'Revoked')
-    return `The password for user ${user} was revoked, but the one in the account Secret is still valid.`
+    return `The password for user ${user} ${findExpiry(shown) ? 'has expired' : 'was revoked'}, but the one in the account Secret is still valid.`
   return `User ${user} has no known valid password.`
 }

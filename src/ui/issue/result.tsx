@@ -1,5 +1,5 @@
 /** Shows the result of minting or revoking. */
-import { useState } from 'hono/jsx/dom'
+import { type Child, useState } from 'hono/jsx/dom'
 import type { Issued } from '../../client/client.ts'
 import { CA_KEY } from '../../core/client-tls.ts'
 import { visible } from '../../core/text.ts'
@@ -8,7 +8,7 @@ import { CopyButton } from '../parts/copy.tsx'
 import { Mark } from '../parts/marks.tsx'
 import { Warnings } from '../parts/states.tsx'
 import { saveFile } from '../save-file.ts'
-import { absolute, countdown, secondsUntil } from '../time.ts'
+import { absolute, countdown, describeStale, secondsUntil } from '../time.ts'
 import { describeConnection } from './connect.ts'
 import type { Progress } from './progress.ts'
 
@@ -17,13 +17,15 @@ interface ResultProps {
   readonly issued: Issued
   readonly warnings: readonly string[]
   readonly progress: Progress
-  /** The last read of the account has failed. */
-  readonly isStale: boolean
+  /** When the account was last read. Only set if `progress` may be out of date. */
+  readonly staleSince: number | undefined
   /** Whether the user has tried to dismiss the dialog before showing or copying the password. */
   readonly isEscapeBlocked: boolean
   /** Called when the user shows or copies the password. */
   readonly onClaim: () => void
   readonly onClose: () => void
+  /** Further warnings. */
+  readonly children: Child
 }
 
 export function Result({
@@ -31,10 +33,11 @@ export function Result({
   issued: { status },
   warnings,
   progress,
-  isStale,
+  staleSince,
   isEscapeBlocked,
   onClaim,
   onClose,
+  children,
 }: ResultProps) {
   const { password, expiresAt } = status
   return (
@@ -49,11 +52,12 @@ export function Result({
         </p>
       )}
       <Warnings texts={warnings} />
+      {children}
       {password && <Secrets credentials={{ ...status, password }} onClaim={onClaim} />}
       <div class="progress">
         <div role="status">
           <Mark {...progress} />
-          <p class="muted">{isStale ? 'Unable to refresh the status.' : visible(progress.detail ?? '')}</p>
+          <p class="muted">{staleSince ? describeStale(staleSince) : visible(progress.detail ?? '')}</p>
         </div>
         {expiresAt && <TimeLeft expiresAt={expiresAt} />}
       </div>

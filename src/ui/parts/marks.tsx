@@ -21,6 +21,13 @@ export function When({ at }: { readonly at: string | undefined }) {
   )
 }
 
+/** Shows a time both relative to now and in full. */
+export const FullTime = ({ at }: { readonly at: string }) => (
+  <span>
+    <When at={at} /> · {absolute(at)}
+  </span>
+)
+
 /** A row of a `dl`. */
 export const Fact = ({ name, children }: { readonly name: string; readonly children: Child }) => (
   <div>

@@ -2,7 +2,8 @@
 import type { Child } from 'hono/jsx/dom'
 import { useWebUi } from '../context.ts'
 import { type Explanation, explainRead } from '../failures.ts'
-import type { Live } from '../live.ts'
+import type { Polled } from '../live.ts'
+import { describeStale } from '../time.ts'
 
 interface EmptyProps {
   readonly title: string
@@ -34,29 +35,59 @@ export const SignInButton = () => (
   </button>
 )
 
-function Trouble({ explanation, isStale }: { readonly explanation: Explanation; readonly isStale: boolean }) {
+function Trouble({
+  explanation,
+  hasValue,
+}: {
+  readonly explanation: Explanation
+  readonly hasValue: boolean
+}) {
   return (
-    <div class={isStale ? 'notice bad' : 'empty'} role="alert">
+    <div class={hasValue ? 'notice bad' : 'empty'} role="alert">
       <h2>{explanation.title}</h2>
-      <p>
-        {explanation.advice} {isStale && 'The data below may be out of date.'}
-      </p>
+      <p>{explanation.advice}</p>
       {explanation.detail && <p class="detail">{explanation.detail}</p>}
       {explanation.needsSignIn && <SignInButton />}
     </div>
   )
 }
 
-/** Explains why the value is missing or stale. `what` is, for example, "the account orders.jane". */
-export function ReadState({ live, what }: { readonly live: Live<unknown>; readonly what: string }) {
+interface ReadStateProps {
+  readonly live: Polled<unknown>
+  /** What is read, for example "the account orders.jane". */
+  readonly what: string
+  /** What a user without permission can do on this page instead. */
+  readonly instead?: string
+}
+
+/** Explains why the value is missing or stale. Every view that shows a polled value must include it. */
+export function ReadState({ live, what, instead }: ReadStateProps) {
   const { caller } = useWebUi().settings
-  const { value, failure, warnings } = live
-  if (failure)
-    return <Trouble explanation={explainRead(failure, what, caller.from)} isStale={value !== undefined} />
-  if (value !== undefined) return <Warnings texts={warnings} />
+  const { value, failure, warnings, staleSince, refresh } = live
+  if (value === undefined && !failure) {
+    return (
+      <div class="empty" role="status">
+        <p class="mark waiting busy">Loading {what}…</p>
+      </div>
+    )
+  }
   return (
-    <div class="empty" role="status">
-      <p class="mark waiting busy">Loading {what}…</p>
+    <div class="read-state">
+      {failure && (
+        <Trouble
+          explanation={explainRead(failure, what, caller.from, instead)}
+          hasValue={value !== undefined}
+        />
+      )}
+      {warnings.length > 0 && <Warnings texts={warnings} />}
+      {staleSince !== undefined && (
+        <div class="stale" role="status">
+          <p>{describeStale(staleSince)}</p>
+          <button type="button" onClick={refresh}>
+            Refresh
+          </button>
+        </div>
+      )}
     </div>
   )
 }

@@ -1,9 +1,10 @@
 /** Shows who currently has access through a team. This requires `list`, which a member's Role does not grant. */
-import { useEffect, useState } from 'hono/jsx/dom'
+import { useState } from 'hono/jsx/dom'
 import type { Credential } from '../../client/client.ts'
+import { findReason, mayHaveAccess } from '../../client/password-state.ts'
 import { visible } from '../../core/text.ts'
 import { toCsv } from '../accounts/csv.ts'
-import { describeState, describeWorks, findReason, mayHaveAccess } from '../accounts/summary.ts'
+import { describeState, describeWorks, findEnd } from '../accounts/summary.ts'
 import { useWebUi } from '../context.ts'
 import { isForbidden } from '../failures.ts'
 import { useLive } from '../live.ts'
@@ -11,43 +12,37 @@ import { Link } from '../parts/link.tsx'
 import { Badge, Mark, None, When } from '../parts/marks.tsx'
 import { Sheet } from '../parts/sheet.tsx'
 import { ReadState } from '../parts/states.tsx'
+import { LIST_PACE } from '../poll.ts'
 import { saveFile } from '../save-file.ts'
 import { countPeople, describePerson, findPeople } from './people.ts'
 
-const PAUSE_MS = 5000
 const HEADINGS = ['Person', 'User', 'State', 'Password', 'Changed', 'Expires', 'Reason']
 
-/** Lists the members of a team who have access. It stops polling after a denial, because the mint service logs each one. */
+/** Lists the members of a team who have access. */
 export function TeamAccess({ team }: { readonly team: Credential }) {
-  const [mayList, setMayList] = useState(true)
-  const { namespace, resourceVersion } = team.metadata
   return (
     <section class="view" aria-labelledby="access-title">
       <h2 id="access-title">Current access</h2>
-      {mayList ? (
-        // With the key, the list is read again as soon as the caller's own account changes.
-        <People key={resourceVersion} team={team} onForbidden={() => setMayList(false)} />
-      ) : (
-        <p class="muted">
-          You can view only your own account. To view other members, you need permission to list Credentials
-          in namespace {namespace}.
-        </p>
-      )}
+      {/* With the key, the list is read again as soon as the caller's own account changes. */}
+      <People key={team.metadata.resourceVersion} team={team} />
     </section>
   )
 }
 
-function People({ team, onForbidden }: { readonly team: Credential; readonly onForbidden: () => void }) {
+function People({ team }: { readonly team: Credential }) {
   const { api } = useWebUi()
   const { namespace, name } = team.metadata
-  const live = useLive(() => api.credentials.list(namespace), PAUSE_MS)
-  const isDenied = isForbidden(live.failure)
-  useEffect(() => {
-    if (isDenied) onForbidden()
-  }, [isDenied])
+  const live = useLive(() => api.credentials.list(namespace), { ...LIST_PACE, endsOnDenial: true })
   return (
     <div class="view">
-      {!isDenied && <ReadState live={live} what={`the members of ${name}`} />}
+      {isForbidden(live.failure) ? (
+        <p class="muted">
+          You can view only your own account. To view other members, you need permission to list Credentials
+          in namespace {namespace}.
+        </p>
+      ) : (
+        <ReadState live={live} what={`the members of ${name}`} />
+      )}
       {live.value && <PeopleTable team={name} people={findPeople(live.value, name)} />}
     </div>
   )
@@ -103,7 +98,7 @@ function describeCount(withAccess: number, total: number): string {
 function PersonRow({ account }: { readonly account: Credential }) {
   const { namespace, name } = account.metadata
   const { user } = account.spec
-  const { at, expiresAt } = account.status.password
+  const { at } = account.status.password
   const reason = findReason(account)
   return (
     <tr>
@@ -123,7 +118,7 @@ function PersonRow({ account }: { readonly account: Credential }) {
         <When at={at} />
       </td>
       <td data-label="Expires" class="nowrap">
-        <When at={expiresAt} />
+        <When at={findEnd(account)} />
       </td>
       <td data-label="Reason" class="prose">
         {reason ? visible(reason) : <None />}

@@ -25,6 +25,10 @@ export const findPeople = (listed: readonly Credential[], team: string): readonl
       (a, b) => compare(a.spec.person ?? '', b.spec.person ?? '') || (a.spec.slot ?? 0) - (b.spec.slot ?? 0),
     )
 
+/** The slots that the person of this account has in its team. */
+export const findSlots = (listed: readonly Credential[], { spec: { team, person } }: Credential) =>
+  listed.filter(({ spec }) => spec.slot !== undefined && spec.team === team && spec.person === person)
+
 /** Counts the people who have these accounts. A person counts once, however many slots they have. */
 export const countPeople = (accounts: readonly Credential[]): number =>
   new Set(accounts.map(({ spec }) => spec.person)).size

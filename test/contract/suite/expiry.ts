@@ -1,10 +1,12 @@
 import { describe, expect, test } from 'vitest'
+import { toTimestamp } from '../../../src/core/text.ts'
 import { EVENTS_KEY } from '../../support/backends/settings.ts'
 import { type Admin, decode } from '../../support/kube.ts'
 import { accepts } from '../../support/passwords/verify.ts'
 import type { Contract } from '../contract.ts'
 import type { Tenant } from '../tenant.ts'
 import { declare, HTPASSWD, KEY } from './self-declared.ts'
+import { sending, TEAM, withTeam } from './teams.ts'
 import { render } from './templates.ts'
 
 const WEB = 'postgres-orders.web'
@@ -13,6 +15,13 @@ const LABEL = `${KEY}expires`
 const asking = (expirationSeconds: unknown, more = {}) => ({ body: { spec: { expirationSeconds, ...more } } })
 const lifetime = ({ issuedAt, expiresAt }: { issuedAt: string; expiresAt: string }) =>
   (Date.parse(expiresAt) - Date.parse(issuedAt)) / 1000
+
+const PAST = '2020-01-01T00:00:00Z'
+/** Annotates the Secret as the operator does for `notAfter`. */
+const setEndDate = (acme: Tenant, name: string, notAfter: string) =>
+  acme.admin.change(acme.secretPath(name), ({ metadata }) => {
+    metadata.annotations[`delivery.${KEY}not-after`] = notAfter
+  })
 
 const ACCOUNTS = [
   ['a Secret', (acme: Tenant) => declare(acme, WEB)],
@@ -103,6 +112,41 @@ export function deadlines({ tenant }: Contract): void {
       await expectRefusal(acme, asking(undefined, { force: true }), words)
       expect((await acme.get(WEB)).body.status.password.message).toContain(words)
       expect((await acme.revoke(WEB)).status).toBe(201)
+    })
+
+    test('ends at the end date at the latest, after which only revoking works', async () => {
+      const acme = await limited({})
+      const notAfter = toTimestamp(Date.now() + 3600_000)
+      await setEndDate(acme, WEB, notAfter)
+      for (const seconds of [undefined, 7200])
+        expect((await acme.mint(WEB, asking(seconds))).body.status.expiresAt).toBe(notAfter)
+      expect((await acme.secret(WEB)).metadata.labels[LABEL]).toBe(`${Date.parse(notAfter) / 1000}`)
+      expect(lifetime((await acme.mint(WEB, asking(600))).body.status)).toBe(600)
+
+      await setEndDate(acme, WEB, PAST)
+      expect((await acme.get(WEB)).body).toMatchObject({
+        spec: { notAfter: PAST },
+        status: { password: { origin: 'Minted', expiresAt: PAST, overdue: true } },
+      })
+      await expectRefusal(acme, asking(600), `ended at ${PAST}`)
+      expect((await acme.revoke(WEB)).status).toBe(201)
+      expect((await acme.get(WEB)).body.status.password).not.toHaveProperty('expiresAt')
+    })
+
+    test("ends at a team's end date at the latest, also in a slot", async () => {
+      const acme = await withTeam(tenant)
+      const notAfter = toTimestamp(Date.now() + 3600_000)
+      const requests = [sending({}), sending({ parallel: true })]
+      await setEndDate(acme, TEAM, notAfter)
+      for (const request of requests)
+        expect((await acme.mint(TEAM, request)).body.status.expiresAt).toBe(notAfter)
+
+      await setEndDate(acme, TEAM, PAST)
+      for (const request of requests) {
+        const { status, body } = await acme.mint(TEAM, request)
+        expect([status, body.message]).toEqual([422, expect.stringContaining(`ended at ${PAST}`)])
+      }
+      expect((await acme.revoke(TEAM, sending({}))).status).toBe(201)
     })
 
     test("is rejected for a template's account, whose record cannot store it", async () => {

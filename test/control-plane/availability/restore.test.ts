@@ -76,7 +76,7 @@ async function deploy(engine: Engine, dualPassword: boolean, context: TestContex
         await application.sync()
       }
     },
-    /** Leaves the pods running, as in a cluster that is being replaced. */
+    /** Leaves the pods running, as after a wrong prune. */
     async deleteResources(): Promise<void> {
       await runIn(
         plane.folder,
@@ -120,11 +120,17 @@ function keepTrying(shop: Shop, uris: readonly string[], { onTestFinished }: Tes
   return () => stop().then(() => [...admitted])
 }
 
-/** The Login has a working password that is none of these, and has finished its rotation. */
-async function expectRecovery(shop: Shop, old: readonly string[]): Promise<void> {
-  await vi.waitFor(async () => expect(old).not.toContain(await shop.readUri()), SOON)
-  await shop.reaches('login', 'Delivered')
-  await shop.logIn(await shop.readUri())
+/**
+ * Waits until the Login has a working password that is none of these, and has finished its rotation. The Secrets are
+ * restored one by one, so a later one can undo a repair that the status still reports.
+ */
+function expectRecovery(shop: Shop, old: readonly string[]): Promise<void> {
+  return vi.waitFor(async () => {
+    await shop.reaches('login', 'Delivered')
+    const uri = await shop.readUri()
+    expect(old).not.toContain(uri)
+    await shop.logIn(uri)
+  }, SOON)
 }
 
 const ALL_SHAPES = [
@@ -196,7 +202,7 @@ test.concurrent.for(SHAPES)(
 )
 
 test.concurrent.for(SHAPES)(
-  'a move from a current backup interrupts nothing: %s',
+  'a restore after a deletion interrupts only the team member: %s',
   async ([, engine, isDual], context) => {
     const shop = await deploy(engine, isDual, context)
     await shop.mintAndRevoke(1)
@@ -210,14 +216,13 @@ test.concurrent.for(SHAPES)(
     shop.failures.length = 0
 
     await shop.deleteResources()
+    const [ofJane, ofMember] = sessions
+    await vi.waitFor(() => expect(ofMember?.query('SELECT 1')).rejects.toThrow(), SOON)
     await restore()
     await shop.becomesHealthy()
-    await vi.waitFor(
-      async () => expect(await shop.readReasonsOfPeople()).toEqual(['Applied', 'Applied']),
-      SOON,
-    )
+    await vi.waitFor(async () => expect(await shop.readReasonsOfPeople()).toEqual(['Applied', 'Stale']), SOON)
     await shop.serveRequests()
-    for (const session of sessions) await session.query('SELECT 1')
+    await ofJane?.query('SELECT 1')
     expect([await shop.readUri(), shop.failures]).toEqual([before, []])
   },
 )

@@ -36,9 +36,11 @@ export const OBSTACLES: readonly Obstacle[] = [
     cause: /AccountSet \S+ does not exist\./,
     survivors: BOTH,
     isSample: true,
-    async arrange({ cluster, setPath, createSet }) {
+    async arrange({ cluster, operator, setPath, createSet, startOperator }) {
+      // A running operator would lock the team members.
+      await operator.stop()
       await cluster.admin.remove(setPath)
-      return createSet
+      return () => createSet().then(startOperator)
     },
   },
   {

@@ -242,7 +242,7 @@ function testAdminTables(kit: Kit): void {
     const read = await shop.add({ access: 'read' })
     await shop.apply()
     expect(await hijack(await shop.enter(read), 'SELECT empty()')).toBe(app)
-    await paste(kit, shop.name, await warningWith(shop, 'public.empty()'))
+    await paste(kit, shop.name, await warningWith(shop, 'The function public.empty()'))
     expect(await hijack(await shop.enter(read), 'SELECT empty()')).toBeUndefined()
   })
 }

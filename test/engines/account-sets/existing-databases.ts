@@ -162,6 +162,7 @@ function testOwners(kit: Kit): void {
     const user = await shop.add({ access: 'read' })
     const trap = 'CREATE TEMP TABLE orders AS SELECT 1 AS id'
     expect(await missingPrivilegesIn(shop)).toEqual([undefined])
+    await asApp(`GRANT EXECUTE ON FUNCTION total TO ${shop.name}_read`)
     await shop.asAdmin(sqlIn(await warningWith(shop, 'public.total()'), 'DO'))
     expect(await may(await shop.enter(user), trap)).toBe(false)
     expect(await may(await kit.connect(app, password, { database: shop.name }), trap)).toBe(true)

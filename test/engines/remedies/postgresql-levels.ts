@@ -127,10 +127,8 @@ export const LEVEL_REMEDIES: readonly Remedy[] = [
     title: 'a temporary table could hijack a function',
     printedBy: 'postgresql/escalations.ts closeTemp',
     says: "End the function's search_path",
-    cause: ({ owner }) =>
-      owner.query(
-        "CREATE FUNCTION total() RETURNS bigint SECURITY DEFINER LANGUAGE sql AS 'SELECT count(*) FROM orders1'",
-      ),
+    cause: `SET ROLE $DB_owner; CREATE FUNCTION total() RETURNS bigint SECURITY DEFINER LANGUAGE sql AS 'SELECT count(*) FROM orders1';
+      GRANT EXECUTE ON FUNCTION total TO $DB_read`,
     uses: ({ owner }) => owner.query('CREATE TEMP TABLE scratch AS SELECT total()'),
   },
   {

@@ -83,11 +83,12 @@ test('the AccountSet has no warnings', async () => {
   expect([warnings, otherUsers.names]).toEqual([undefined, ['mintonce', 'postgres']])
 })
 
-test('the list of bindings includes namespaced and cluster-wide ones, and omits other roles', async () => {
+test('the report includes namespaced and cluster-wide bindings, and omits other roles', async () => {
   await kubectl('-n db create rolebinding minters --clusterrole=mintonce:mint --user=jane --group=oncall')
   onTestFinished(async () => void (await kubectl('-n db delete rolebinding minters')))
   const list = await page.run('#checklist-bindings')
-  expect(list).toMatch(/^mintonce:mint +minters +jane,oncall\n.*^cluster-admin /ms)
+  expect(list).toMatch(/^User jane +mint all +db +minters\nGroup oncall +mint all +db +minters$/m)
+  expect(list).toMatch(/^Group system:masters +everything +\* +cluster-admin$/m)
   expect(list).not.toContain('mintonce:engines')
 })
 

@@ -128,21 +128,16 @@ export function testTeamsPage(asSuperuser: (sql: string) => Promise<string>): vo
     expect(log).toContain('INC-2041')
   })
 
-  test('a reviewer sees the groups that may mint, and the people who have a password', async () => {
-    expectSample(await offboarding.run('#teams-review-bindings'), '#teams-review-bindings-output')
+  test('a reviewer sees who has a password, who can get one, and who else can log in', async () => {
     await offboarding.run('#teams-reviewer')
     const review = await retry(() => runAs('auditor', '#teams-review', offboarding))
-    // The tutorial's people are in this team too.
-    expectSample(review.replace(/^(admin|jane).*\n/gm, ''), '#teams-review-output')
+    // The sample is shortened, and the Login's account depends on the number of rotations.
+    const rowsAbout = (text: string) =>
+      text.match(/^(maria@|Group analysts).*/gm)?.map((row) => row.replace(/\S+Z /, '').split(/ +/))
+    expect(rowsAbout(review)).toEqual(rowsAbout(codeOf('#teams-review-output')))
+    expect(review).toMatch(/^Login shop\/orders +orders\.web-[ab] .*^orders +Unmanaged +[^\n]*postgres/ms)
+    expect(await runAs('auditor', '#teams-review-person', offboarding)).toContain('maria@example.org')
     expect(await kubectlAs('auditor', `mint ${TEAM} --reason audit`)).toMatchObject(FORBIDDEN)
-  })
-
-  test('a reviewer sees the users that have no Credential', async () => {
-    await offboarding.run('#teams-reviewer-of-sets')
-    expect(await retry(() => runAs('auditor', '#teams-review-strays', offboarding))).toMatch(
-      /^orders +<none>$/m,
-    )
-    expect(await runAs('auditor', '#teams-review-others', offboarding)).toMatch(/^orders +\d+ +\S*postgres/m)
   })
 
   test("the first terminal's query survives the exit of the second, and the last exit revokes", async () => {
@@ -199,7 +194,10 @@ export function testTeamsPage(asSuperuser: (sql: string) => Promise<string>): vo
     const [maria, li] = await Promise.all([openTerminal('maria'), openTerminal('li')])
     const { user } = (await accountOf('li')).spec
 
+    await offboarding.run('#teams-block-role')
     expectSample(await offboarding.run('#teams-offboard'), '#teams-offboard-output')
+    expect((await kubectlAs('maria', `mint ${TEAM} --reason INC-2042`)).stderr).toContain('blocked')
+    await kubectl('-n db delete configmap -l credentials.cozystack.io/block')
     expect(await maria.run('select user')).toContain('terminating connection due to administrator command')
     expect([await li.run('select user'), await unlockedUsers()]).toEqual([user, user])
 

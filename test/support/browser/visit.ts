@@ -4,6 +4,9 @@ import { expect, onTestFinished } from 'vitest'
 
 export const PATIENCE_MS = 90_000
 
+/** Matches a mint request, but not the dry run with which the page checks a permission. */
+export const MINT = /\/mint$/
+
 export type Visit = Awaited<ReturnType<typeof startVisit>>
 
 /** Ends with the test. The test fails if the page throws, or if the browser blocks something by the page's policy. */
@@ -31,9 +34,8 @@ export async function startVisit(browser: Browser, options: BrowserContextOption
     button,
     dialog: page.getByRole('dialog'),
     sees: (text: string | RegExp) => page.getByText(text).first().waitFor(),
-    /** The mints and revokes that the page has sent. */
-    writes: () =>
-      requests.filter(({ method, url }) => method === 'POST' && /\/(mint|revoke)(\?|$)/.test(url)),
+    /** The mints and revokes that the page has sent, without dry runs. */
+    writes: () => requests.filter(({ method, url }) => method === 'POST' && /\/(mint|revoke)$/.test(url)),
 
     /** Presses "Copy WHAT", and returns what it has copied. */
     async copy(what: string): Promise<string> {

@@ -17,7 +17,7 @@ export function serveLists(objects: readonly Anything[]): Fetch {
   }
   documents.set('/apis', { groups })
 
-  const lists = new Map<string, string[]>()
+  const lists = new Map<string, { readonly type: string; readonly items: string[] }>()
   for (const object of objects) {
     const { apiVersion, kind, metadata } = object
     const text = JSON.stringify(object)
@@ -25,9 +25,12 @@ export function serveLists(objects: readonly Anything[]): Fetch {
     for (const scope of ['', `/namespaces/${metadata.namespace}`]) {
       for (const selector of selectors) {
         const key = `${rootOf(apiVersion)}${scope}/${pluralOf(kind)}?${selector}`
-        const list = lists.get(key) ?? []
+        const list = lists.get(key) ?? {
+          type: `"apiVersion": "${apiVersion}", "kind": "${kind}List"`,
+          items: [],
+        }
         lists.set(key, list)
-        list.push(text)
+        list.items.push(text)
       }
     }
   }
@@ -37,8 +40,8 @@ export function serveLists(objects: readonly Anything[]): Fetch {
     if (!list) return JSON.stringify(documents.get(pathname))
     const from = Number(searchParams.get('continue'))
     const to = from + Number(searchParams.get('limit'))
-    const metadata = JSON.stringify(to < list.length ? { continue: String(to) } : {})
-    return `{"metadata": ${metadata}, "items": [${list.slice(from, to).join(',')}]}`
+    const metadata = JSON.stringify(to < list.items.length ? { continue: String(to) } : {})
+    return `{${list.type}, "metadata": ${metadata}, "items": [${list.items.slice(from, to).join(',')}]}`
   }
 
   return async ({ url }) => {

@@ -16,6 +16,7 @@ import type { Endpoint } from '../../../src/databases/endpoint.ts'
 import type { Converged, ServerProblem, UserResult } from '../../../src/databases/results.ts'
 import { CallError } from '../../../src/k8s/client/call-error.ts'
 import type { AccountSet, AccountSpec } from '../../../src/k8s/crds/account-set.ts'
+import { fullName } from '../../../src/k8s/crds/login.ts'
 import type { KubeEvent } from '../../../src/k8s/objects.ts'
 import { type Anything, decode } from '../kube.ts'
 
@@ -118,6 +119,8 @@ export function createWorld(
   const now = () => Date.now() + clock.aheadMs
   const { server, openDatabase } = createServer(now)
   const secrets = new Map<string, Anything>()
+  /** The accounts that each Login uses, by its NAMESPACE/NAME. */
+  const logins = new Map<string, readonly string[]>()
   const calls: string[] = []
   const events: KubeEvent[] = []
   const logged: unknown[] = []
@@ -177,6 +180,10 @@ export function createWorld(
       recordCall('write status')
       expectVersion(set, metadata.resourceVersion)
       return storeSet({ status: JSON.parse(JSON.stringify(status)) }, metadata.generation)
+    },
+    async getLoginAccounts(login) {
+      recordCall(`get Login ${fullName(login)}`)
+      return logins.get(fullName(login))?.map((account) => ({ namespace: 'db', name: `${name}.${account}` }))
     },
     async getSecret({ name }) {
       recordCall(`get ${name}`)
@@ -262,6 +269,7 @@ export function createWorld(
     identity,
     server,
     secrets,
+    logins,
     events,
     logged,
     hooks,

@@ -86,7 +86,7 @@ test('preserves a byte order mark', () => {
 })
 
 test('parses durations and HTTP dates strictly', () => {
-  expect(['30', '1m1.5s', '1d'].map(parseDuration)).toEqual([30_000, 61_500, Number.NaN])
+  expect(['30', '1m1.5s', '1d1s', '1w'].map(parseDuration)).toEqual([30_000, 61_500, 86_401_000, Number.NaN])
   expect(['Thu, 01 Jan 1970 00:00:01 GMT', '1970 GMT'].map(parseHttpDate)).toEqual([1000, undefined])
 })
 

@@ -133,6 +133,9 @@ const GIVES_REASON = /\breason: [^,\n]+|\b(?:say|warn|reject|secretEvent)\(\s*(?
 const OF_KUBERNETES = ['Conflict', 'Forbidden', 'Invalid']
 /** The findings of `check` and `doctor` carry their own explanation. */
 const OF_FINDINGS = ['LegacyPassword', 'MissingWiring', 'OtherWriter']
+/** The reasons in `bypasses` are described beside the rules of the access levels. */
+const levelsPage = await readText('docs/reference/privileges-of-the-access-levels.md')
+const OF_BYPASSES = levelsPage.match(/(?<=^\| `)[A-Z][a-z]\w+(?=` \|)/gm) ?? []
 
 const { login, accountSet, ...serverEvents } = EVENTS
 
@@ -155,7 +158,7 @@ describe.each([
   // NotStarted is only the value of a metric's label.
   {
     folders: 'src/{controllers/operator,databases}',
-    own: namesIn(accountSet, ACCOUNT_SET_REASONS),
+    own: [...namesIn(accountSet, ACCOUNT_SET_REASONS), ...OF_BYPASSES],
     others: ['NotStarted'],
   },
 ])('the reasons in $folders', ({ folders, own, others }) => {

@@ -84,6 +84,11 @@ test('it shows the address, an adopted password and the sessions', async () => {
   expect(stale.status.sessions).toBeUndefined()
 })
 
+test('the password of a deleted Secret is shown while the server is unreachable', async () => {
+  const { status } = await viewOf(UNISSUED, reporting({ state: 'Pending', hasOtherPassword: true }))
+  expect(status.password).toMatchObject({ origin: 'NotIssued', setElsewhere: true })
+})
+
 test('a stale password shows the newer one and its sessions, and is no obstacle to the next request', async () => {
   const stale = { state: 'Failed', hasStalePassword: true, hasOtherPassword: true, sessions: SESSIONS }
   expect((await viewOf(ISSUED, reporting(stale))).status).toMatchObject({

@@ -150,6 +150,8 @@ const inAccountSet = {
       ...secret.metadata.annotations,
       'credentials.cozystack.io/address': 'postgresql://orders/app',
       'credentials.cozystack.io/max-ttl': '8h',
+      'delivery.credentials.cozystack.io/not-after': '2999-01-01T00:00:00Z',
+      'delivery.credentials.cozystack.io/locked-at': '2026-10-01T08:00:00Z',
       'credentials.cozystack.io/tls-ca': AUTHORITIES.first,
       'credentials.cozystack.io/tunnel': 'relay:5432',
       'credentials.cozystack.io/tunnel-address': 'postgresql://db.example.org/app',
@@ -210,6 +212,7 @@ const slot = {
 }
 const TEAM = `${CREDENTIALS}/orders.analysts`
 const withTeam: Partial<Kube> = {
+  getConfigMap: async () => ok(undefined),
   getSecret: async (_namespace, name) => ok(name === team.metadata.name ? team : undefined),
   listCachedSecrets: async () => ok({ items: [], resourceVersion: '1' }),
   createSecret: async (created) => ok({ ...created, metadata: { ...secret.metadata, ...created.metadata } }),

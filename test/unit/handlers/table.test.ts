@@ -58,3 +58,20 @@ describe('the cells Application, User, Origin, Kind and Applied', () => {
     expect([1, 2, 3, 5, 8].map((column) => cells[column]).join(' ')).toBe(expected)
   })
 })
+
+test('an expired password has the origin Expired, and keeps its expiry time', () => {
+  const { metadata } = readCredential(accountSecret())?.view ?? expect.unreachable()
+  const expiry = { at: '2026-10-02T09:00:03Z', by: 'system:mintonce:expiry' }
+  const mint = {
+    operation: 'Mint',
+    at: '2026-10-02T08:00:00Z',
+    by: 'jane',
+    expiresAt: '2026-10-02T09:00:00Z',
+  }
+  const status = {
+    password: { origin: 'Revoked', ...expiry },
+    history: [{ operation: 'Revoke', ...expiry }, mint],
+  }
+  const { cells } = toRow({ metadata, spec: { user: 'web' }, status }, options)
+  expect([cells[3], cells[9]]).toEqual(['Expired', mint.expiresAt])
+})

@@ -44,6 +44,10 @@ test.each([
   expect(issue(...args)).toMatchObject({ name: NAME, target: { ...NOWHERE, namespace: 'acme' } })
 })
 
+test('a TTL can have days', () => {
+  expect(issue(NAME, '--ttl=3d12h').expirationSeconds).toBe(84 * 3600)
+})
+
 test('the words after "NAME --" are a command', () => {
   expect(issue(NAME, '--ttl=1h', '--', 'psql', '--help', '-n=1', '--', '5')).toMatchObject({
     expirationSeconds: 3600,
@@ -137,7 +141,7 @@ describe('usage errors', () => {
     ['a line break', [NAME, '--as', 'a\r\nX: y'], /--as has a control character/],
     ['no lifetime', [NAME, '--ttl=0'], /--ttl must be a duration of 10s or more/],
     ['a short lifetime', [NAME, '--ttl=9.9s'], /--ttl must be/],
-    ['a lifetime in days', [NAME, '--ttl=1d'], /--ttl must be/],
+    ['a lifetime in weeks', [NAME, '--ttl=1w'], /--ttl must be/],
     ['two places', [NAME, '--to-file=a', '--', 'psql'], /choose --to-file or a command/],
     ['output with a command', [NAME, '-o', 'env', '--', 'psql'], /leave out -o/],
     ['output with a Secret', [NAME, '-o', 'env', '--to-secret=a'], /leave out -o/],

@@ -39,6 +39,8 @@ export interface Hooks {
   /** Runs before each revoke, and may answer in its place. */
   readonly onRevoke?: (item: Anything) => Response | undefined
   readonly onList?: (url: URL) => Response | undefined
+  /** Answers the requests that are not about Credentials. */
+  readonly onCluster?: (request: Request) => Promise<Response>
   readonly isPipeClosed?: boolean
   /** Sent with the response to each revoke. */
   readonly warning?: string
@@ -46,7 +48,7 @@ export interface Hooks {
   readonly response?: object
 }
 
-function serve(items: Anything[], { onRevoke, onList, warning, response }: Hooks) {
+function serve(items: Anything[], { onRevoke, onList, onCluster, warning, response }: Hooks) {
   function list(url: URL, namespace: string | undefined): Response {
     const shown = items.filter(({ metadata }) => !namespace || metadata.namespace === namespace)
     const start = Number(url.searchParams.get('continue'))
@@ -57,6 +59,7 @@ function serve(items: Anything[], { onRevoke, onList, warning, response }: Hooks
 
   return async (request: Request): Promise<Response> => {
     const url = new URL(request.url)
+    if (onCluster && !url.pathname.includes(apiVersion)) return onCluster(request)
     const [, namespace, name] =
       /(?:namespaces\/([^/]+)\/)?credentials(?:\/([^/]+)\/revoke)?$/.exec(url.pathname) ?? []
     if (!name) return onList?.(url) ?? list(url, namespace)

@@ -69,7 +69,19 @@ test('reports a missing address, and does not announce a revocation that will no
 })
 
 const holding = (password: object, person?: string) =>
-  ({ ok: true, value: { spec: { person }, status: { password } } as Credential }) as const
+  ({
+    ok: true,
+    value: { spec: { person }, status: { password, history: [] } } as unknown as Credential,
+  }) as const
+
+test('reports a password that has expired as expired', async () => {
+  const expired = { id: 'b', origin: 'Revoked', at: '2026-03-01T12:00:00Z', by: 'system:mintonce:expiry' }
+  const read = async () => holding(expired)
+  const { output, interrupt, connect } = hold({ id: 'a' }, { tunnel: TUNNEL, read })
+  await connect()
+  expect(output.said.at(-1)).toContain('The password expired at 2026-03-01T12:00:00Z.')
+  await interrupt()
+})
 
 test.each([
   ['Revoked', 'The password has been revoked by root. For a new one'],

@@ -2,7 +2,7 @@
 import { describe, expect, test } from 'vitest'
 import { completionsOf } from '../../../src/kubectl/complete.ts'
 import type { Anything } from '../../support/kube.ts'
-import { credential, member, runAgainst, TEAM, team } from './fake-credentials.ts'
+import { credential, member, runAgainst, TEAM, team, write } from './fake-credentials.ts'
 import { fakeKubectl, statusOf } from './fake-kubectl.ts'
 
 const GROUP = 'credentials.cozystack.io'
@@ -14,6 +14,7 @@ const ITEMS = [
   member('jane', `${TEAM}.jane`),
   credential('orders.report', { requireReason: true }),
   credential('orders.web-a', { deliverTo: 'shop/orders' }),
+  write(credential('orders.old-app'), 'Revoke', 'admin'),
   credential('billing/billing.clerks', { team: 'billing.clerks' }),
 ]
 

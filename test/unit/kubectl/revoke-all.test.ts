@@ -4,6 +4,7 @@ import { credential, ENDED, member, mintedBy, revokeAmong, TEAM, team, write } f
 import { statusOf } from './fake-kubectl.ts'
 
 const JANE = ['--person', 'jane']
+const ADD_BLOCK = 'jane may be able to mint again. To prevent that in teams, add --block.'
 const NO_WAIT = '--wait=0'
 const two = () => [member('jane', 'a'), mintedBy('jane', 'b')]
 
@@ -29,7 +30,8 @@ describe('--person', () => {
         'To terminate all sessions of db/taken-over and revoke the password of bob, run:',
         '  kubectl revoke taken-over -n db',
         'The password stops working once the engine applies the change.',
-        'Revoked 3 passwords of jane in the namespace db, but a way in may be left: see above.\n',
+        'Revoked 3 passwords of jane in the namespace db, but a way in may be left: see above.',
+        `${ADD_BLOCK}\n`,
       ].join('\n'),
     })
     expect(items[1].status.history[0]).toMatchObject({ operation: 'Revoke', reason: 'left' })
@@ -47,7 +49,7 @@ describe('--person', () => {
       code: 0,
       live: ['a', 'b'],
       stdout: 'db/a revoked for jane (server dry run)\ndb/b revoked (server dry run)\n',
-      stderr: 'Would revoke 2 passwords of jane in the namespace db.\n',
+      stderr: `Would revoke 2 passwords of jane in the namespace db.\n${ADD_BLOCK}\n`,
     })
   })
 
@@ -56,7 +58,7 @@ describe('--person', () => {
     const { code, stderr, requests } = await revokeAmong(items, [...JANE, NO_WAIT])
     expect([code, requests.length]).toEqual([0, 1])
     expect(stderr).toMatch(
-      /^.* Leave out --wait=0 to revoke them again.*\nNothing to revoke: jane has no live password in the namespace db.\n$/,
+      /^.* Leave out --wait=0 to revoke them again.*\nNothing to revoke: jane has no live password in the namespace db.\n.*--block.\n$/,
     )
   })
 
@@ -195,7 +197,7 @@ describe('the summary does not report a password as invalid', () => {
     ).toMatchObject({
       code,
       stderr: expect.stringMatching(
-        /^(?!The password stops working)(.*\n)*Revoked 2 passwords .*, but 1 may still work: .*\n$/,
+        /^(?!The password stops working)(.*\n)*Revoked 2 passwords .*, but 1 may still work: .*\n(jane .*--block.\n)?$/,
       ),
     })
   })
@@ -220,7 +222,9 @@ describe('the summary does not report a password as invalid', () => {
 describe.each([[[...JANE, NO_WAIT]], [['--everyone', TEAM, NO_WAIT]]])('the advice after %j', (args) => {
   test('omits "The password stops working" if the server has warned', async () => {
     const { stderr } = await revokeAmong([member('jane', 'a')], args, { warning: 'it may still work' })
-    expect(stderr).toMatch(/^Warning: it may still work\nRevoked 1 .* a way in may be left: see above.\n$/)
+    expect(stderr).toMatch(
+      /^Warning: it may still work\nRevoked 1 .* a way in may be left: see above.\n(jane .*--block.\n)?$/,
+    )
   })
 
   test('omits "The password stops working" if a revocation has failed', async () => {
@@ -253,7 +257,9 @@ describe('an account that is already revoked', () => {
     expect(await revokeAmong([item], args)).toMatchObject({
       code: 0,
       stdout: '',
-      stderr: expect.stringMatching(/^Repeated 1 earlier revocation. Nothing new to revoke.*\n$/),
+      stderr: expect.stringMatching(
+        /^Repeated 1 earlier revocation. Nothing new to revoke.*\n(jane .*--block.\n)?$/,
+      ),
     })
     expect(operations(item)).toEqual(['Revoke', 'Revoke', 'Mint'])
   })
@@ -266,6 +272,7 @@ describe('an account that is already revoked', () => {
       `db/live: ${ENDED}.`,
       expect.stringContaining('If pooler is a connection pooler'),
       'Repeated 32 earlier revocations. Revoked 1 password of jane in the namespace db.',
+      ADD_BLOCK,
       '',
     ])
   })

@@ -8,23 +8,43 @@ export interface Parts {
   readonly password?: Partial<Credential['status']['password']>
   /** The reason of the newest entry in the history. */
   readonly reason?: string
+  readonly history?: Credential['status']['history']
   /** The condition Applied. */
   readonly applied?: readonly [status: Condition['status'], reason: string]
 }
 
 /** `db/orders.web`, which has no password unless the parts give it one. */
-export const credential = ({ metadata, spec, password, reason, applied }: Parts = {}): Credential => ({
+export const credential = ({
+  metadata,
+  spec,
+  password,
+  reason,
+  history,
+  applied,
+}: Parts = {}): Credential => ({
   metadata: { namespace: 'db', name: 'orders.web', uid: 'a', resourceVersion: '1', ...metadata },
   spec: { user: 'web', ...spec },
   status: {
     password: { origin: 'NotIssued', ...password },
-    history: reason === undefined ? [] : [{ operation: 'Mint', at: MINTED.at, by: MINTED.by, reason }],
+    history:
+      history ?? (reason === undefined ? [] : [{ operation: 'Mint', at: MINTED.at, by: MINTED.by, reason }]),
     conditions: applied ? [{ type: 'Applied', status: applied[0], reason: applied[1], message: 'why' }] : [],
   },
 })
 
 export const MINTED = { origin: 'Minted', id: 'first', at: '2026-02-28T12:00:00Z', by: 'jane' } as const
 export const REVOKED = { ...MINTED, origin: 'Revoked' } as const
+
+export const EXPIRED_AT = '2026-02-28T13:00:00Z'
+const EXPIRY = { at: '2026-02-28T13:05:00Z', by: 'system:mintonce:expiry' }
+/** A password whose expiry was recorded five minutes late. */
+export const EXPIRED: Parts = {
+  password: { ...REVOKED, ...EXPIRY },
+  history: [
+    { operation: 'Revoke', ...EXPIRY },
+    { operation: 'Mint', at: MINTED.at, by: MINTED.by, expiresAt: EXPIRED_AT },
+  ],
+}
 
 const team = 'orders.analysts'
 

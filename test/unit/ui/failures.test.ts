@@ -3,7 +3,7 @@ import type { Answer, Failure } from '../../../src/client/client.ts'
 import type { Fetch } from '../../../src/core/deps.ts'
 import { statusResponse } from '../../../src/handlers/answer.ts'
 import { createApi } from '../../../src/ui/api.ts'
-import { explainRead, explainWrite } from '../../../src/ui/failures.ts'
+import { explainRead, explainWrite, isCallerRejected } from '../../../src/ui/failures.ts'
 import { GROUP } from '../../contract/backend.ts'
 import { declare } from '../../contract/suite/self-declared.ts'
 import { createTenant } from '../../contract/tenant.ts'
@@ -30,7 +30,7 @@ async function showAccount(as: 'admin' | 'viewer', secret: object = {}) {
   const shown = (await tenant.get('web')).body
   const api = apiOver((request) => backend.call(request.url, request), tenant.tokens[as])
   const explainMint = async () => explainWrite(await failureOf(api.mint(shown, undefined)), 'mint', 'proxy')
-  return { tenant, explainMint }
+  return { tenant, explainMint, tryMint: () => api.dryRun('mint', shown.metadata) }
 }
 
 test('reports that the account has changed after another user mints', async () => {
@@ -56,6 +56,13 @@ test('tells a viewer which permission is missing', async () => {
   })
 })
 
+test('a dry run shows who may mint, and changes nothing', async () => {
+  const [admin, viewer] = [await showAccount('admin'), await showAccount('viewer')]
+  expect(await admin.tryMint()).toMatchObject({ ok: true })
+  expect((await admin.tenant.get('web')).body.status.history).toEqual([])
+  expect(isCallerRejected(await failureOf(viewer.tryMint()))).toBe(true)
+})
+
 const status = (code: number, failureCode: string) => async () =>
   statusResponse({ code, reason: 'No', failureCode, message: 'the reason' })
 const foreign = (code: number) => async () => new Response('<h1>A proxy</h1>', { status: code })
@@ -68,6 +75,8 @@ const ANSWERS = {
   "a proxy's 502": foreign(502),
   Unauthenticated: status(401, 'Unauthenticated'),
   Forbidden: status(403, 'Forbidden'),
+  PersonBlocked: status(403, 'PersonBlocked'),
+  EndDatePassed: status(422, 'EndDatePassed'),
   CredentialNotFound: status(404, 'CredentialNotFound'),
   CredentialChanged: status(409, 'CredentialChanged'),
   Overloaded: status(429, 'Overloaded'),
@@ -101,7 +110,7 @@ test.each([
   ['Overloaded', 'proxy', 'mintonce is unavailable', 'Retrying automatically'],
   ["a proxy's redirect", 'proxy', 'Your session has expired', 'Sign in again'],
   ['Unauthenticated', 'kubeconfig', 'The cluster rejected your credentials', 'kubectl works'],
-  ['Forbidden', 'proxy', 'You don’t have permission to view accounts', 'by name'],
+  ['Forbidden', 'proxy', 'You don’t have permission to view accounts', 'Ask an administrator for access.'],
   ['CredentialNotFound', 'proxy', 'Cannot find accounts', 'Check the name'],
   ["a proxy's 404", 'kubeconfig', 'Cannot find accounts', 'not available in the cluster'],
 ] as const)(
@@ -115,3 +124,14 @@ test.each([
     expect(words).toMatchObject({ title, advice: expect.stringContaining(advice) })
   },
 )
+
+test.each([
+  ['PersonBlocked', 'You are blocked from minting in the teams of this namespace', true],
+  ['EndDatePassed', 'Access has ended', false],
+  ["a proxy's 403", 'Your session has expired', false],
+  ['Overloaded', 'Failed to mint the password', false],
+] as const)('for a mint request, %s means "%s"', async (answer, title, hidesButton) => {
+  const failure = await failureOf(apiOver(ANSWERS[answer]).mint(credential(), undefined))
+  expect(explainWrite(failure, 'mint', 'proxy').title).toBe(title)
+  expect(isCallerRejected(failure)).toBe(hidesButton)
+})

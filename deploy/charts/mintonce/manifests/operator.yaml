@@ -53,7 +53,8 @@ spec:
                 description: The accounts to manage. An entry for a person creates
                   one account, and an entry for an application creates two. Each account
                   has its own Secret and Credential. When you remove an entry, the
-                  operator locks its users and deletes their Secrets.
+                  operator locks its users and deletes their Secrets. It keeps a password
+                  that a Login uses until that Login is gone too.
                 items:
                   properties:
                     access:
@@ -88,15 +89,15 @@ spec:
                       type: boolean
                     maxTTL:
                       description: The maximum TTL of a minted password, such as `30m`
-                        or `720h`. Must be at least `10s`. Mutually exclusive with
+                        or `30d`. Must be at least `10s`. Mutually exclusive with
                         `deliverTo`. See docs/people/password-expiry.md.
                       maxLength: 32
                       type: string
                       x-kubernetes-validations:
-                      - message: must be a duration of at least 10s, in h, m and s,
-                          such as 30m or 720h
-                        rule: self.matches('^([0-9]{1,6}[hms])+$') && duration(self)
-                          >= duration('10s')
+                      - message: must be a duration of at least 10s, in d, h, m and
+                          s, such as 30m or 30d
+                        rule: self.matches('^([0-9]{1,4}d|[0-9]{1,6}[hms])+$') &&
+                          duration(self.replace('d', 'h')) >= duration('10s')
                     memberOf:
                       description: PostgreSQL and MySQL only. The roles whose privileges
                         the user inherits.
@@ -115,6 +116,22 @@ spec:
                       maxLength: 63
                       pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
                       type: string
+                    notAfter:
+                      description: The end date of the account, as an RFC 3339 time
+                        with a zone, such as `2030-06-28T17:00:00Z`. At that time,
+                        its password expires and its sessions are terminated, and
+                        no password can be minted afterward. Moving or removing the
+                        date never restores a password. Mutually exclusive with `deliverTo`.
+                        See docs/people/password-expiry.md.
+                      maxLength: 40
+                      type: string
+                      x-kubernetes-validations:
+                      - message: must be a date with a time and a zone, such as 2030-06-28T17:00:00Z
+                          or 2030-06-28T17:00:00+02:00
+                        rule: self.matches('^[0-9]{4}-[0-9]{2}-[0-9]{2}T([01][0-9]|2[0-3])(:[0-5][0-9]){2}([.][0-9]{1,9})?(Z|[+-]([01][0-9]|2[0-3]):[0-5][0-9])$')
+                          && timestamp(self) > timestamp('0001-01-01T00:00:00Z') &&
+                          string(timestamp(self.substring(0, 10) + 'T00:00:00Z')).startsWith(self.substring(0,
+                          10))
                     privileges:
                       description: MySQL and MariaDB only. The privileges of the user
                         on `spec.server.database`, such as `SELECT` or `ALL`.
@@ -164,6 +181,9 @@ spec:
                   - message: maxTTL and deliverTo do not combine, because expiry would
                       lock the application out
                     rule: '!has(self.maxTTL) || !has(self.deliverTo)'
+                  - message: notAfter and deliverTo do not combine, because expiry
+                      would lock the application out
+                    rule: '!has(self.notAfter) || !has(self.deliverTo)'
                   - message: access does not combine with role or privileges. Keep
                       one of them
                     rule: '!has(self.access) || !(has(self.role) || has(self.privileges))'
@@ -518,10 +538,10 @@ spec:
                       maxLength: 32
                       type: string
                       x-kubernetes-validations:
-                      - message: must be a duration of at least 10s, in h, m and s,
-                          such as 30m or 720h
-                        rule: self.matches('^([0-9]{1,6}[hms])+$') && duration(self)
-                          >= duration('10s')
+                      - message: must be a duration of at least 10s, in d, h, m and
+                          s, such as 30m or 30d
+                        rule: self.matches('^([0-9]{1,4}d|[0-9]{1,6}[hms])+$') &&
+                          duration(self.replace('d', 'h')) >= duration('10s')
                     memberOf:
                       description: PostgreSQL and MySQL only. The roles whose privileges
                         each member inherits.
@@ -540,6 +560,21 @@ spec:
                       maxLength: 63
                       pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
                       type: string
+                    notAfter:
+                      description: The end date of the team, as an RFC 3339 time with
+                        a zone, such as `2030-06-28T17:00:00Z`. At that time, the
+                        passwords of all members expire and their sessions are terminated,
+                        and no password can be minted afterward. Moving or removing
+                        the date never restores a password. See docs/people/password-expiry.md.
+                      maxLength: 40
+                      type: string
+                      x-kubernetes-validations:
+                      - message: must be a date with a time and a zone, such as 2030-06-28T17:00:00Z
+                          or 2030-06-28T17:00:00+02:00
+                        rule: self.matches('^[0-9]{4}-[0-9]{2}-[0-9]{2}T([01][0-9]|2[0-3])(:[0-5][0-9]){2}([.][0-9]{1,9})?(Z|[+-]([01][0-9]|2[0-3]):[0-5][0-9])$')
+                          && timestamp(self) > timestamp('0001-01-01T00:00:00Z') &&
+                          string(timestamp(self.substring(0, 10) + 'T00:00:00Z')).startsWith(self.substring(0,
+                          10))
                     privileges:
                       description: MySQL and MariaDB only. The privileges of each
                         member on `spec.server.database`, such as `SELECT`.
@@ -915,9 +950,39 @@ spec:
                         of each applied member Secret. The mint service uses it to
                         compute the `Applied` condition of their Credentials.
                       type: string
+                    bypasses:
+                      description: 'On PostgreSQL, the kinds of objects through which
+                        the access level can exceed its limits: `Partition`, `DefinerRoutine`
+                        or `View`. For each, `warnings` names the objects and has
+                        the SQL that closes or accepts them.'
+                      items:
+                        type: string
+                      type: array
                     credential:
                       description: The name of the Credential for this team.
                       type: string
+                    endedByDeletionVersions:
+                      description: Those of `staleVersions` whose password ended when
+                        the AccountSet was deleted.
+                      type: string
+                    expired:
+                      description: The passwords of members that the operator has
+                        ended because of `notAfter`.
+                      items:
+                        properties:
+                          at:
+                            description: The time at which the operator ended them.
+                            format: date-time
+                            type: string
+                          versions:
+                            description: A space-separated list with the `resourceVersion`
+                              of each of their Secrets.
+                            type: string
+                        required:
+                        - at
+                        - versions
+                        type: object
+                      type: array
                     keepsSessions:
                       description: True if revoking a member's password does not terminate
                         their sessions. See `spec.server.allowOpenSessions`.
@@ -1033,6 +1098,14 @@ spec:
                         user that would block the revocation of its password. The
                         Credential also shows this field. See `warnings` for the fix.
                       type: string
+                    bypasses:
+                      description: 'On PostgreSQL, the kinds of objects through which
+                        the access level can exceed its limits: `Partition`, `DefinerRoutine`
+                        or `View`. For each, `warnings` names the objects and has
+                        the SQL that closes or accepts them.'
+                      items:
+                        type: string
+                      type: array
                     credential:
                       description: The name of the Credential for this user.
                       type: string
@@ -1043,10 +1116,17 @@ spec:
                         away from this user. The Credential also shows this field.
                         See `unequalUsers` for the fix.
                       type: string
+                    expiredAt:
+                      description: The time at which the operator ended the password
+                        because of `notAfter`. The password stays expired if the date
+                        is moved or removed.
+                      format: date-time
+                      type: string
                     hasOtherPassword:
                       description: True if the user can log in with a password that
-                        the account Secret does not have, for example after `adopt`.
-                        Present only if no password has been minted yet, or with `hasStalePassword`.
+                        the account Secret does not have, for example after `adopt`
+                        or the deletion of the Secret. Present only if no password
+                        has been minted yet, or with `hasStalePassword`.
                       type: boolean
                     hasRetiredPassword:
                       description: True if a rotation had retired the password, and
@@ -1056,6 +1136,10 @@ spec:
                     hasStalePassword:
                       description: True if the password is not applied because the
                         account was revoked after it was minted. See docs/operations/backup-and-restore.md#revoked-passwords.
+                      type: boolean
+                    isEndedByDeletion:
+                      description: True if the password is stale because the AccountSet
+                        was deleted. The locked user counts as `Applied`.
                       type: boolean
                     keepsSessions:
                       description: True if revoking the password does not terminate
@@ -1250,6 +1334,21 @@ metadata:
   labels:
     app.kubernetes.io/component: operator
     app.kubernetes.io/name: mintonce
+  name: mintonce:operator:logins
+rules:
+- apiGroups:
+  - delivery.credentials.cozystack.io
+  resources:
+  - logins
+  verbs:
+  - get
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRole
+metadata:
+  labels:
+    app.kubernetes.io/component: operator
+    app.kubernetes.io/name: mintonce
     rbac.authorization.k8s.io/aggregate-to-view: "true"
   name: mintonce:operator:view
 rules:
@@ -1304,6 +1403,22 @@ roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: ClusterRole
   name: mintonce:operator
+subjects:
+- kind: ServiceAccount
+  name: mintonce-operator
+  namespace: mintonce
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRoleBinding
+metadata:
+  labels:
+    app.kubernetes.io/component: operator
+    app.kubernetes.io/name: mintonce
+  name: mintonce:operator:logins
+roleRef:
+  apiGroup: rbac.authorization.k8s.io
+  kind: ClusterRole
+  name: mintonce:operator:logins
 subjects:
 - kind: ServiceAccount
   name: mintonce-operator
@@ -1421,7 +1536,7 @@ spec:
       does not revoke the passwords of the Login '' + variables.logins[0] + (variables.logins.all(login,
       login == variables.logins[0]) ? '''' : '' and other Logins'') + ''. They keep
       working, and cannot be rotated or revoked until you apply the AccountSet again.
-      '' + ''See docs/databases/accountsets.md#removing-an-account'''
+      '' + ''Team members and passwords with an expiry time are locked. See docs/databases/accountsets.md#deleting-an-accountset'''
   variables:
   - expression: dyn(oldObject.spec).?accounts.orValue([]).filter(account, has(account.deliverTo)).map(account,
       string(account.deliverTo))

@@ -163,6 +163,43 @@ kind: ClusterRole
 metadata:
   labels:
     app.kubernetes.io/name: mintonce
+  name: mintonce:review
+rules:
+- apiGroups:
+  - core.cozystack.io
+  - credentials.cozystack.io
+  resources:
+  - credentials
+  verbs:
+  - list
+- apiGroups:
+  - delivery.credentials.cozystack.io
+  resources:
+  - accountsets
+  - logins
+  verbs:
+  - list
+- apiGroups:
+  - rbac.authorization.k8s.io
+  resources:
+  - roles
+  - rolebindings
+  - clusterroles
+  - clusterrolebindings
+  verbs:
+  - list
+- apiGroups:
+  - ""
+  resources:
+  - configmaps
+  verbs:
+  - list
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRole
+metadata:
+  labels:
+    app.kubernetes.io/name: mintonce
     rbac.cozystack.io/aggregate-to-tenant: "true"
     rbac.cozystack.io/aggregate-to-tenant-admin: "true"
   name: mintonce:sync

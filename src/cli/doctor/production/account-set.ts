@@ -75,11 +75,13 @@ function checkAdminUser({ status }: AccountSet, object: string): CheckResult | u
 }
 
 /**
- * Reports the accounts that have neither `deliverTo` nor `maxTTL`. It only warns, because an application may get the
+ * Reports the accounts that have no `deliverTo`, `maxTTL` or `notAfter`. It only warns, because an application may get the
  * password without a Login. The schema requires a `maxTTL` of every team.
  */
 function checkTtls({ spec: { accounts = [] } }: AccountSet, object: string): CheckResult | undefined {
-  const names = accounts.filter(({ deliverTo, maxTTL }) => !deliverTo && !maxTTL).map(({ name }) => name)
+  const names = accounts
+    .filter(({ deliverTo, maxTTL, notAfter }) => !deliverTo && !maxTTL && !notAfter)
+    .map(({ name }) => name)
   if (names.length === 0) return undefined
   return warning(
     'NoMaxTtl',

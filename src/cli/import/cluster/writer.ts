@@ -1,6 +1,7 @@
 /** The Kubernetes writes made by `prepare` and `finish`. */
 
 import type { Fetch } from '../../../core/deps.ts'
+import { IMPORT_FIELD_MANAGER } from '../../../core/imported.ts'
 import { send } from '../../../k8s/client/client.ts'
 import { loginsPath, secretsPath } from '../../../k8s/client/paths.ts'
 import { discard } from '../../../k8s/client/responses.ts'
@@ -11,7 +12,7 @@ const PATHS = { Secret: secretsPath, Login: loginsPath }
 type Kind = keyof typeof PATHS
 
 export function createClusterWriter(fetch: Fetch) {
-  const query = { fieldManager: 'mintonce-import' }
+  const query = { fieldManager: IMPORT_FIELD_MANAGER }
   return {
     async create(kind: Kind, { namespace, name }: Name, body: object): Promise<void> {
       const what = `create the ${kind} ${namespace}/${name}`

@@ -196,7 +196,7 @@ function describeAbandoning(proposal: Proposal): readonly string[] {
         ),
       ),
       ...shellStep(
-        'Delete the AccountSet, and then its account Secrets. If you have added accounts or teams, revoke their passwords first, because they would keep working.',
+        'Delete the AccountSet, and then its account Secrets. If you have added accounts, revoke their passwords first, because they would keep working.',
         [
           kubectl('-n', namespace, 'delete', `accountset/${name}`),
           kubectl('-n', namespace, 'delete', 'secrets', '-l', `${ACCOUNT_SET_LABEL}=${name}`),

@@ -1,5 +1,6 @@
 /** Chooses the owners and the entries for a PostgreSQL database. New users act as the role of the old user. */
 
+import { OLD_USER_PREFIX } from '../../../core/imported.ts'
 import { roleNameOf } from '../../../databases/level-role-names.ts'
 import { readDatabaseMarker } from '../../../databases/ownership-marker.ts'
 import type { PrivilegeSpec } from '../../../k8s/crds/account-set.ts'
@@ -109,7 +110,7 @@ function planRetirement(
     return { username, by: 'rotation' }
   const advice = request.passwordManagers.get(username)?.advice
   if (advice !== undefined) return { username, by: 'source', advice }
-  return { username, by: 'revoke', entry: nameEntry(`old-${toLabel(username, 'user')}`) }
+  return { username, by: 'revoke', entry: nameEntry(OLD_USER_PREFIX + toLabel(username, 'user')) }
 }
 
 function planOwnership(

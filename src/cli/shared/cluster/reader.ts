@@ -1,4 +1,4 @@
-/** Read-only access to a cluster for `doctor` and `import`: GETs and access reviews. */
+/** Read-only access to a cluster for `access`, `doctor` and `import`: GETs and access reviews. */
 
 import type * as k8s from '@kubernetes/client-node'
 import type { Fetch } from '../../../core/deps.ts'
@@ -17,6 +17,7 @@ import type {
   HelmRelease,
   StoredSecret,
 } from '../../../k8s/objects.ts'
+import { impliedGroups, toServiceAccountUser } from '../../../k8s/rbac.ts'
 
 export interface KnativeService {
   readonly metadata?: k8s.V1ObjectMeta
@@ -43,8 +44,10 @@ interface Kinds {
   'apiregistration.k8s.io/v1/apiservices': k8s.V1APIService
   'discovery.k8s.io/v1/endpointslices': k8s.V1EndpointSlice
   'networking.k8s.io/v1/networkpolicies': k8s.V1NetworkPolicy
+  'rbac.authorization.k8s.io/v1/clusterrolebindings': k8s.V1ClusterRoleBinding
   'rbac.authorization.k8s.io/v1/clusterroles': k8s.V1ClusterRole
   'rbac.authorization.k8s.io/v1/rolebindings': k8s.V1RoleBinding
+  'rbac.authorization.k8s.io/v1/roles': k8s.V1Role
   'cozystack.io/v1alpha1/applicationdefinitions': ApplicationDefinition
   'cozystack.io/v1alpha1/credentialtemplates': CredentialTemplate
   'helm.toolkit.fluxcd.io/v2/helmreleases': HelmRelease
@@ -146,8 +149,8 @@ export function createClusterReader(fetch: Fetch, onForbidden?: (permission: str
 
     /** Whether a ServiceAccount has a permission. */
     async allows(namespace: string, name: string, resourceAttributes: k8s.V1ResourceAttributes) {
-      const groups = ['system:authenticated', 'system:serviceaccounts', `system:serviceaccounts:${namespace}`]
-      const spec = { user: `system:serviceaccount:${namespace}:${name}`, groups, resourceAttributes }
+      const user = toServiceAccountUser(namespace, name)
+      const spec = { user, groups: impliedGroups(user), resourceAttributes }
       const request = locate('create', 'authorization.k8s.io/v1/subjectaccessreviews', undefined)
       const body = { apiVersion: 'authorization.k8s.io/v1', kind: 'SubjectAccessReview', spec }
       const review = await json<k8s.V1SubjectAccessReview>({ ...request, method: 'POST', body })

@@ -7,6 +7,7 @@ import { fullName, isSameName, rotationRequest, secretName } from '../../../k8s/
 import type { Secret } from '../../../k8s/objects.ts'
 import {
   hasLivePassword,
+  hasUnrecordedPassword,
   holds,
   isRejectedByEngine,
   isStale,
@@ -16,6 +17,7 @@ import {
 import type { Obstacle } from '../obstacles/obstacles.ts'
 import { findLostAccess } from '../obstacles/operator-reports.ts'
 import { describeBlock, findLoginObstacles } from '../obstacles/review.ts'
+import { hasNewRequest } from '../schedule.ts'
 import { findClaim, findUnrecorded, isBeforeFirstSecret } from '../secret/record.ts'
 import {
   type Delivery,
@@ -27,6 +29,7 @@ import {
   withClaim,
 } from '../secret/secret.ts'
 import type { UserCredentials } from '../secret/user-credentials.ts'
+import { nextRotationTime } from '../status.ts'
 import { chooseIdle, chooseSameAccount } from './choose-account.ts'
 import { primeFile } from './prime.ts'
 import { hasOlderSecret, hasUnusedRestoredPassword } from './restored-password.ts'
@@ -101,6 +104,7 @@ export function deliverNewPassword(
   if (!isRotation(cause) && !consumers) return { do: 'find-consumers' }
   const next = { account: chooseAccount(observed, cause, last), cause, last }
   return (
+    keepWorkingPassword(observed, next) ??
     awaitUndeliveredPassword(observed, next) ??
     awaitOtherClaim(observed) ??
     backOff(observed, next) ??
@@ -147,6 +151,24 @@ const findBlocks = (observed: ObservedState): readonly Obstacle[] =>
 function chooseAccount(observed: ObservedState, cause: MintCause, last: Delivery | undefined): LoginAccount {
   const mustKeepUsername = !isRotation(cause) && findBlocks(observed).some(isFixedUsername)
   return mustKeepUsername ? chooseSameAccount(observed, last) : chooseIdle(observed, last)
+}
+
+/**
+ * Postpones a repair until the next rotation if only the account Secret was lost, and there is no other account to switch to.
+ * The user has kept its password, and minting would invalidate it under the running pods.
+ */
+function keepWorkingPassword(
+  { login, secret, now }: ObservedState,
+  { account, cause, last }: NextDelivery,
+): LoginStep | undefined {
+  if (cause !== 'repair' || !last || !isSameName(account, last) || !hasUnrecordedPassword(account))
+    return undefined
+  const isInSecret = readDelivery(secret)?.id === last.id && readUserCredentials(secret)
+  const until = nextRotationTime(login, last)
+  if (!isInSecret || hasNewRequest(login, last.request) || (until !== undefined && until <= now))
+    return undefined
+  const message = `the account Secret of ${fullName(account)} was lost, but its user still has a password. New connections would fail until the pods are replaced, so the Login waits for its next rotation. To start that now, run: mintonce rotate ${login.metadata.name} -n ${login.metadata.namespace}`
+  return stopWith('RotationBlocked', message, { until })
 }
 
 /** Stops a rotation before it mints if it would lock the application out. Minting the active account may also wait. */

@@ -1,7 +1,7 @@
 /** The planner's waits for accounts and for the engine. Each returns undefined when there is nothing to wait for. */
 
 import { fullName } from '../../../k8s/crds/login.ts'
-import { findAccountProblem, type LoginAccount, listedAccounts } from '../accounts.ts'
+import { findAccountProblem, hasUnrecordedPassword, type LoginAccount, listedAccounts } from '../accounts.ts'
 import type { Delivery } from '../secret/secret.ts'
 import { type LoginStep, type ObservedState, stopWith } from './step.ts'
 
@@ -18,7 +18,9 @@ export function awaitAccounts({ login, accounts }: ObservedState): LoginStep | u
  * because it may find one that is in use and must not be minted yet.
  */
 export function awaitUsers({ login, accounts }: ObservedState): LoginStep | undefined {
-  const unissued = listedAccounts(login, accounts).filter(({ origin }) => origin === 'NotIssued')
+  const unissued = listedAccounts(login, accounts).filter(
+    (account) => account.origin === 'NotIssued' || hasUnrecordedPassword(account),
+  )
   return unissued.map(awaitReport).find(Boolean)
 }
 

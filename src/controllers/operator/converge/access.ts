@@ -19,6 +19,7 @@ import type { TeamResult, UserResult } from '../../../databases/results.ts'
 import { ACCESS_LEVELS, type Access, type PrivilegeSpec } from '../../../k8s/crds/account-set.ts'
 import { listDatabases, type SweepInput } from './context.ts'
 import type { Report, Task } from './preparation.ts'
+import { rolesOf } from './privileges.ts'
 import { type DesiredState, type Swept, sweepUsers } from './sweep.ts'
 
 type Problem = NonNullable<Report['problem']>
@@ -94,7 +95,8 @@ function withLatestPasswords(users: readonly DesiredUser[], swept: Swept): reado
 function toDesiredAccess(input: SweepInput, { users, teams }: DesiredState): DesiredAccess | undefined {
   const { engine, owners = [], createDatabase = false } = input.endpoint
   // Team members have their team's privileges. The result must not depend on which members are in this batch.
-  const privileges: readonly PrivilegeSpec[] = [...users.filter(({ identity }) => !identity), ...teams]
+  const entries = users.filter(({ identity }) => !identity)
+  const privileges: readonly PrivilegeSpec[] = [...entries, ...teams]
   const levels = ACCESS_LEVELS.filter((level) => privileges.some(({ access }) => access === level))
   if (levels.length === 0 && !createDatabase) return undefined
   const roles = new Set(privileges.flatMap(({ role }) => role ?? []))
@@ -102,7 +104,7 @@ function toDesiredAccess(input: SweepInput, { users, teams }: DesiredState): Des
     const ofLevel = privileges
       .filter(({ access }) => access === level)
       .flatMap((entry) => entry.memberOf ?? [])
-    return [...new Set(ofLevel)].filter((role) => role.isWellFormed() && !/\p{Cc}/u.test(role))
+    return listValid(ofLevel)
   }
   const [database = '', ...additionalDatabases] = listDatabases(input)
   return {
@@ -113,8 +115,16 @@ function toDesiredAccess(input: SweepInput, { users, teams }: DesiredState): Des
     levels,
     roles: [...roles].filter((role) => findUsernameProblem(engine, role) === undefined),
     memberOf: { read: memberOf('read'), write: memberOf('write') },
+    ofEntries: {
+      hasRead: entries.some(({ access }) => access === 'read'),
+      roles: listValid(entries.flatMap(rolesOf)),
+    },
   }
 }
+
+/** The names that a query can take, each once. */
+const listValid = (roles: readonly string[]): readonly string[] =>
+  [...new Set(roles)].filter((role) => role.isWellFormed() && !/\p{Cc}/u.test(role))
 
 function findNameProblem({
   engine,
@@ -331,8 +341,12 @@ function withLevel<T extends UserResult | TeamResult>(
   if (!access) return result
   const username = 'username' in result ? result.username : undefined
   const warned = withWarnings(result, findLevelWarnings(accessState, access, username))
-  const missingRights = reportOn(accessState, access)?.levels[access]?.missingRights?.join(' ')
-  return missingRights ? { ...warned, missingRights } : warned
+  const { missingRights = [], bypasses = [] } = reportOn(accessState, access)?.levels[access] ?? {}
+  return {
+    ...warned,
+    ...(missingRights.length > 0 && { missingRights: missingRights.join(' ') }),
+    ...(bypasses.length > 0 && { bypasses }),
+  }
 }
 
 /** Gives an `Applied` result the problem's state and message. A result that already has a problem is unchanged. */

@@ -161,16 +161,31 @@ export function planDualPasswords(user: DualUser): Plan {
     ]),
   )
 
-  const next = { ...withPasswords(marker, [...held, ...added]), revokeIds: revokeIdsOf(accounts) }
+  const expiresAt = findLastExpiry(accounts, desired)
+  const next = { ...withPasswords(marker, [...held, ...added]), revokeIds: revokeIdsOf(accounts), expiresAt }
   const removed = held.filter((password) => !kept.includes(password)).map(({ verifier }) => valueId(verifier))
   const change = findChange(user, desired, withRetired(next, removed))
-  const isRecorded = (field: 'passwords' | 'revokeIds') =>
+  const isRecorded = (field: 'passwords' | 'revokeIds' | 'expiresAt') =>
     JSON.stringify(marker[field]) === JSON.stringify(next[field])
   const markerStep =
-    isRecorded('passwords') && isRecorded('revokeIds') ? [] : [{ do: 'writeMarker', marker: next } as const]
+    isRecorded('passwords') && isRecorded('revokeIds') && isRecorded('expiresAt')
+      ? []
+      : [{ do: 'writeMarker', marker: next } as const]
   const hasDrifted = found.hasLifetime && accounts.some(verifierOf) && !found.isLocked
   const lifetimeStep = hasDrifted ? [{ do: 'removeLifetime' } as const] : []
   return { steps: change ? [change] : [...markerStep, ...lifetimeStep], accounts: results }
+}
+
+/** When the last of these passwords expires. Undefined if one of them has no expiry time. */
+function findLastExpiry(
+  accounts: readonly DualAccount[],
+  passwords: readonly OwnedPassword[],
+): string | undefined {
+  const times = passwords.map(({ verifier }) => {
+    const password = accounts.find((account) => verifierOf(account) === verifier)?.password
+    return password?.is === 'live' ? password.expiresAt : undefined
+  })
+  return times.includes(undefined) ? undefined : times.sort().at(-1)
 }
 
 /** Returns the change that leaves the user with exactly the `desired` passwords, or undefined if none is needed. */

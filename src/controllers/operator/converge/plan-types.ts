@@ -55,6 +55,7 @@ export interface Plan {
   /** The user can log in with a password that its Secret does not have. */
   readonly hasOtherPassword?: true
   readonly hasStalePassword?: true
+  readonly isEndedByDeletion?: true
   /** Why the user of a removed account was not locked: it does not exist, or this AccountSet does not own it. */
   readonly leftAlone?: string
   /** With `dualPassword`: the result for each account, keyed by Credential name. */

@@ -1,8 +1,8 @@
 /**
  * Decides what to do next for one user, on every kind of server. The caller runs the steps, reads the user again, and
  * plans again, until no step is left. The phases, in order: create or adopt the user, set stale passwords aside, finish a
- * revocation, update TLS, set the privileges, copy the settings, set the password. A revoked or ineligible user skips the
- * last four, except that an administrator still loses the privileges that its entry has dropped.
+ * revocation, record the end date, update TLS, set the privileges, copy the settings, set the password. A revoked or
+ * ineligible user skips the last five, except that an administrator still loses the privileges that its entry has dropped.
  */
 import { isDeepStrictEqual } from 'node:util'
 import { parseTimestamp } from '../../../core/text.ts'
@@ -12,6 +12,7 @@ import { findUsernameProblem, SERVERS } from '../../../databases/index.ts'
 import { type OwnershipMarker, withoutPassword } from '../../../databases/ownership-marker.ts'
 import { withoutUsedCheckpoint } from './checkpoint.ts'
 import { planDualPasswords, planDualRevoke } from './dual-password.ts'
+import { planEndDate } from './end-date.ts'
 import { planAroundOtherHosts } from './other-hosts.ts'
 import type { Finish, Plan, PlanInput, UserStep } from './plan-types.ts'
 import { findPrivilegeSpecProblem, planPrivileges } from './privileges.ts'
@@ -40,6 +41,9 @@ export function plan(input: PlanInput): Plan {
 
   if (found === undefined && isLeaving)
     return { steps: [], leftAlone: 'The server has no user of that name, so the operator locked nobody.' }
+  // A session can outlast its user, and only a revocation terminates it.
+  if (found === undefined && desired.mayStayDropped && isRevoked(desired) && !input.hasSessions)
+    return { steps: [] }
   if (found === undefined) {
     const tlsRequirement = desired.tls?.requirement
     return {
@@ -65,7 +69,7 @@ export function plan(input: PlanInput): Plan {
 
   const current = withoutStalePasswords(input)
   const next = planOwnUser({ ...input, desired: current }, found, marker)
-  return current === desired ? next : reportStalePasswords(next, current)
+  return current === desired ? next : reportStalePasswords(next, current, marker)
 }
 
 /**
@@ -104,6 +108,8 @@ function planOwnUser(input: PlanInput, found: FoundUser, marker: OwnershipMarker
   if (found.ineligibility !== undefined) return planIneligibleUser(input, found, found.ineligibility, marker)
   // A revoked user's privileges are applied with its next password, so that they can never delay a revocation.
   if (isRevoked(desired)) return { steps: [] }
+  const endDate = planEndDate(desired, found, marker)
+  if (endDate.length > 0) return { steps: endDate }
   const tls = planTls(input, found, marker)
   if (tls.length > 0) return { steps: tls }
 

@@ -48,6 +48,10 @@ export function trackRepairs({ observer, generation }: Pick<ReconcileOptions, 'o
   const hasExisted = (user: DesiredUser): boolean =>
     baselineOf(user) !== undefined || appliedVersionOf(user) !== undefined
 
+  /** An administrator may drop a revoked member's user. Creating it for the next password is then no repair. */
+  const mayBeDropped = (user: DesiredUser): boolean =>
+    user.identity !== undefined && baselineOf(user)?.password.is === 'revoked'
+
   /** Whether the desired password or revocation has been applied before. `wasRevoked` covers a user without a Secret. */
   const hadPassword = (user: DesiredUser): boolean =>
     user.wasRevoked || isAppliedInStatus(user) || isDeepStrictEqual(baselineOf(user)?.password, user.password)
@@ -70,7 +74,7 @@ export function trackRepairs({ observer, generation }: Pick<ReconcileOptions, 'o
   /** Returns the kind of outside change that the plan undoes, or undefined if the plan is not a repair. */
   function findDrift(planned: Planned): Drift | undefined {
     const { desired, found, plan } = planned
-    if (found === undefined) return hasExisted(desired) ? 'Dropped' : undefined
+    if (found === undefined) return hasExisted(desired) && !mayBeDropped(desired) ? 'Dropped' : undefined
     if (plan.isForPrivileges) return hadPrivileges(planned) ? describePrivileges(plan) : undefined
     if (plan.steps[0]?.do === 'lock' && isMarkedAsLocked(found)) return 'Unlocked'
     return hadPassword(desired) ? describeLoginDrift(planned, found) : undefined
@@ -99,6 +103,8 @@ export function trackRepairs({ observer, generation }: Pick<ReconcileOptions, 'o
       if (isBookkeeping || step !== (plan.steps.find((each) => each.do !== 'writeMarker') ?? step)) return
       const change = findDrift(planned)
       if (change !== undefined) observer?.onRepair({ username: desired.username, change })
+      // Without a baseline, the grants to the new user are no repairs either.
+      if (step.do === 'create' && mayBeDropped(desired)) observer?.baselines.delete(desired.username)
     },
 
     /** Sets the baseline of an applied user, or deletes that of a removed one. Call it when the plan has no steps. */

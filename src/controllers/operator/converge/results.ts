@@ -1,6 +1,7 @@
 /** Builds the result of a sweep for each user and each team. The results become the AccountSet's status. */
 
 import { withOthers } from '../../../core/lists.ts'
+import { ENDED_BY_DELETION } from '../../../core/stale-password.ts'
 import { describeUnchecked } from '../../../core/unchecked-replicas.ts'
 import {
   type DesiredTeam,
@@ -60,6 +61,7 @@ export function toUserResult(user: SweptUser, facts: ServerFacts, snapshot: Sess
     ...(leftAlone.length > 0 && { isLeftAlone: true }),
     ...(plan?.hasOtherPassword && { hasOtherPassword: true }),
     ...(plan?.hasStalePassword && { hasStalePassword: true }),
+    ...(plan?.isEndedByDeletion && { isEndedByDeletion: true, message: ENDED_BY_DELETION }),
     ...(desired.password.is === 'dual'
       ? { accounts: toAccountResults(desired.password, user) }
       : reportRetired(desired.password, found?.marker)),

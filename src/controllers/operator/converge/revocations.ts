@@ -69,12 +69,12 @@ export function withRevocations(input: Input, marker: OwnershipMarker): Ownershi
  * always recorded, with the date from `chooseDate`.
  */
 function record(marker: OwnershipMarker, revocation: Revocation, now: number): OwnershipMarker {
-  const { credential, id, isUndated } = revocation
+  const { credential, id, isUndated, isDeletion } = revocation
   const isNew = !isRecorded(marker, revocation) && !findLaterRevocation(marker, revocation, now)
   if (!isNew && !isUndated) return marker
 
   const at = isUndated ? chooseDate(marker, revocation, now) : revocation.at
-  const added = { credential, id, at }
+  const added = { credential, id, at, ...(isDeletion && { isDeletion }) }
   // Keep an earlier revocation that has a later date because the clock was ahead. The passwords that it has revoked can
   // have later dates too.
   const kept = (marker.revocations ?? []).filter((each) => !concerns(added, each) || each.at > at)

@@ -2,7 +2,7 @@
  * Detects stale passwords: those that are not on the server and were minted before a revocation that the marker records,
  * as after a restore of a Secret. The rest of the plan never sees such a password, nor the older revocations in its history.
  */
-import { STALE_PASSWORD } from '../../../core/stale-password.ts'
+import { ENDED_BY_DELETION, STALE_PASSWORD } from '../../../core/stale-password.ts'
 import { hasPassed } from '../../../credentials/secret/expiry-time.ts'
 import { shortDigest, valueId } from '../../../credentials/secret/value-location.ts'
 import type { DesiredPassword, DualAccount } from '../../../databases/desired-user.ts'
@@ -91,16 +91,30 @@ function recordedAccount(
 
 /**
  * Marks the user or its stale accounts as `Failed`, once the plan has no steps left. The second argument is the result of
- * `withoutStalePasswords`, from which `plan` was made.
+ * `withoutStalePasswords`, from which `plan` was made. A password that a deletion of the AccountSet has ended is no failure.
  */
-export function reportStalePasswords(plan: Plan, { password }: PlanInput['desired']): Plan {
+export function reportStalePasswords(
+  plan: Plan,
+  { password }: PlanInput['desired'],
+  { revocations = [] }: OwnershipMarker,
+): Plan {
   if (plan.steps.length > 0 || plan.rejection !== undefined) return plan
-  if (password.is !== 'dual') return { ...plan, rejection: STALE_PASSWORD, hasStalePassword: true }
+  const isEndedByDeletion = (recorded: DesiredPassword) =>
+    recorded.is === 'revoked' && revocations.some(({ id, isDeletion }) => isDeletion && id === recorded.id)
+  if (password.is !== 'dual') {
+    const outcome = isEndedByDeletion(password)
+      ? ({ isEndedByDeletion: true } as const)
+      : { rejection: STALE_PASSWORD }
+    return { ...plan, ...outcome, hasStalePassword: true }
+  }
 
   const accounts = new Map(plan.accounts)
-  for (const { credential } of password.accounts.filter(({ isStale }) => isStale)) {
+  for (const { credential, password: recorded } of password.accounts.filter(({ isStale }) => isStale)) {
     const { afterRevoke: _afterRevoke, ...result } = accounts.get(credential) ?? {}
-    accounts.set(credential, { ...result, state: 'Failed', message: STALE_PASSWORD, hasStalePassword: true })
+    const outcome = isEndedByDeletion(recorded)
+      ? ({ state: 'Applied', message: ENDED_BY_DELETION, isEndedByDeletion: true } as const)
+      : ({ state: 'Failed', message: STALE_PASSWORD } as const)
+    accounts.set(credential, { ...result, ...outcome, hasStalePassword: true })
   }
   return { ...plan, accounts }
 }

@@ -136,7 +136,8 @@ function dependsOnSecret({ steps, isForPrivileges }: Plan, found: FoundUser | un
 async function hasSessionsToTerminate(sweep: Sweep, { desired, found }: Latest): Promise<boolean> {
   const { password } = desired
   const isRecorded = password.is === 'revoked' ? found?.marker?.revokeId === password.id : found?.isLocked
-  const seemsDone = isRevoked(desired) && isRecorded
+  const staysDropped = found === undefined && desired.mayStayDropped
+  const seemsDone = isRevoked(desired) && (isRecorded || staysDropped)
   if (!seemsDone || !(await sweep.checkAdminUser()).canTerminateSessions) return false
   return (await snapshotSessions(sweep, [desired.username])).sessions.length > 0
 }

@@ -3,12 +3,14 @@ import { hash } from 'node:crypto'
 import { checksCertificate, type PublicCa, type TlsMode } from '../../../core/client-tls.ts'
 import { textAt } from '../../../core/json.ts'
 import { ACCOUNT_LABEL, ACCOUNT_SET_LABEL, TEAM_LABEL } from '../../../core/labels.ts'
-import { cutBytes, encodeData, utf8 } from '../../../core/text.ts'
+import { cutBytes, encodeData, utf8, withoutDays } from '../../../core/text.ts'
 import { credentialNamedBy, SECRET_SUFFIX } from '../../../credentials/naming.ts'
 import { BASIC_AUTH, hasAccountLabel, readUsername } from '../../../credentials/secret/account-secret.ts'
 import { ADDRESS } from '../../../credentials/secret/address.ts'
 import { DELIVER_TO } from '../../../credentials/secret/consent.ts'
+import { endDateOf, NOT_AFTER } from '../../../credentials/secret/end-date.ts'
 import { MAX_TTL, readExpiryTime } from '../../../credentials/secret/expiry-time.ts'
+import { LOCKED_AT } from '../../../credentials/secret/locked-at.ts'
 import { examineSecret } from '../../../credentials/secret/origin.ts'
 import { FORMAT } from '../../../credentials/secret/ownership.ts'
 import { REQUIRE_REASON } from '../../../credentials/secret/reason.ts'
@@ -41,13 +43,19 @@ export const FOR_CLIENTS = [
   TUNNEL_TLS_CA,
 ] as const
 
-/** The annotations that the operator keeps in sync with the AccountSet. */
+/** The annotation that records in which cluster the Login of `DELIVER_TO` was seen. See `../reconcile/login-notes.ts`. */
+export const LOGIN_SEEN = 'delivery.credentials.cozystack.io/login-seen'
+
+/** The annotations that the operator writes. */
 const MANAGED = [
   FORMAT,
   DELIVER_TO,
+  LOGIN_SEEN,
   MAX_TTL,
+  NOT_AFTER,
   ...FOR_CLIENTS,
   DUAL_PASSWORD,
+  LOCKED_AT,
   REQUIRE_REASON,
   TEAM_OWNER,
   TEAM_FORMAT,
@@ -61,9 +69,17 @@ type Annotations = { readonly [key in (typeof MANAGED)[number]]?: string | undef
 const MAX_BYTES = 1024
 const cut = (text: string | undefined) => (text ? cutBytes(text, MAX_BYTES) : undefined)
 
+let lastCa = { text: '', digest: hash('sha256', '') }
+
+/** Remembers the last digest, because a reconciliation compares the same CA with each Secret of its AccountSet. */
+function digestCa(text: string): string {
+  if (text !== lastCa.text) lastCa = { text, digest: hash('sha256', text) }
+  return lastCa.digest
+}
+
 /** Truncates an annotation for a summary. A CA can be longer than `MAX_BYTES`, so it is replaced with its digest. */
 const summarizeAnnotation = (key: keyof Annotations, text: string | undefined) =>
-  (key === TLS_CA || key === TUNNEL_TLS_CA) && text !== undefined ? hash('sha256', text) : cut(text)
+  (key === TLS_CA || key === TUNNEL_TLS_CA) && text !== undefined ? digestCa(text) : cut(text)
 
 /** A summary of an account Secret, with a limited size. Never log or show it, because it contains the verifier. */
 export interface AccountSecret {
@@ -200,8 +216,10 @@ export const declare = (
   annotations: {
     [FORMAT]: SERVERS[set.spec.server.engine].format,
     [DELIVER_TO]: account.deliverTo,
-    [MAX_TTL]: account.maxTTL,
+    [MAX_TTL]: account.maxTTL && withoutDays(account.maxTTL),
+    [NOT_AFTER]: endDateOf(account),
     [DUAL_PASSWORD]: account.dualPassword ? 'true' : undefined,
+    [LOCKED_AT]: undefined,
     [REQUIRE_REASON]: account.requireReason ? 'true' : undefined,
     ...declareForClients(set, forClients),
   },

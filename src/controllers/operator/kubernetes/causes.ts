@@ -16,10 +16,10 @@ export function causeOfSecret(before: AccountSecret | undefined, after: AccountS
     : 'revocation'
 }
 
-/** Classifies a change of an AccountSet. Removing an account or a team counts as a revocation of its passwords. */
+/** Classifies a change of an AccountSet. Removing an account or a team, or changing its end date, counts as a revocation. */
 export function causeOfSpec(before: AccountSet | undefined, after: AccountSet): Cause {
-  const namesOf = ({ spec }: AccountSet) =>
-    [...(spec.accounts ?? []), ...(spec.teams ?? [])].map(({ name }) => name)
-  const remaining = new Set(namesOf(after))
-  return before && namesOf(before).some((name) => !remaining.has(name)) ? 'revocation' : 'spec'
+  const keysOf = ({ spec }: AccountSet) =>
+    [...(spec.accounts ?? []), ...(spec.teams ?? [])].map(({ name, notAfter }) => `${name} ${notAfter}`)
+  const unchanged = new Set(keysOf(after))
+  return before && keysOf(before).some((key) => !unchanged.has(key)) ? 'revocation' : 'spec'
 }

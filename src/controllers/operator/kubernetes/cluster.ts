@@ -22,6 +22,7 @@ import type { KubeEvent, Secret, StoredSecret } from '../../../k8s/objects.ts'
 import { createEventWriter } from '../../runtime/report.ts'
 import { type AccountSecret, summarizeSecret } from './account-secret.ts'
 import { followClusterId } from './cluster-id.ts'
+import { readLoginAccounts } from './login.ts'
 
 /** Every failed call throws a `CallError`. Reading an object that does not exist returns undefined. */
 export interface OperatorCluster {
@@ -30,6 +31,8 @@ export interface OperatorCluster {
   readonly getSet: (name: Name) => Promise<AccountSet | undefined>
   /** Fails if the AccountSet has changed since it was read. */
   readonly setStatus: (set: AccountSet, status: AccountSetStatus) => Promise<AccountSet>
+  /** The accounts that the Login uses. Fails if the cluster does not serve Logins. */
+  readonly getLoginAccounts: (login: Name) => Promise<readonly Name[] | undefined>
   readonly getSecret: (name: Name) => Promise<StoredSecret | undefined>
   /** The Secrets of this AccountSet's accounts. */
   readonly listSecrets: (set: Name) => Promise<readonly AccountSecret[]>
@@ -80,6 +83,7 @@ export function createCluster(fetch: Fetch): OperatorCluster {
       return summarizeSet(await writeStatus(fetch, path, changed, { query: { fieldManager } }))
     },
 
+    getLoginAccounts: (login) => readLoginAccounts(fetch, login),
     getSecret: (name) => getSecret(fetch, name),
     listSecrets: (set) => list(set, `!${TEAM_LABEL}`),
     listTeamSecrets: (set) => list(set, TEAM_LABEL),

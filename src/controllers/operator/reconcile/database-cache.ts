@@ -1,4 +1,5 @@
 /** Keeps one AccountSet's database open between reconciliations, and follows changes of its admin Secret. */
+import { hash } from 'node:crypto'
 import { isDeepStrictEqual } from 'node:util'
 import type { PublicCa } from '../../../core/client-tls.ts'
 import { isFresh } from '../../../core/time-limit.ts'
@@ -8,7 +9,7 @@ import { EndpointError } from '../../../databases/admin-secret/endpoint-error.ts
 import { withLostRotationHint } from '../../../databases/admin-secret/lost-rotation.ts'
 import { type PasswordTime, readPasswordTime } from '../../../databases/admin-secret/rotation.ts'
 import type { Database } from '../../../databases/database.ts'
-import type { AdminPasswords, Endpoint, PasswordSource } from '../../../databases/endpoint.ts'
+import type { AdminPasswords, Endpoint, HostAndPort, PasswordSource } from '../../../databases/endpoint.ts'
 import type { AccountSet } from '../../../k8s/crds/account-set.ts'
 import type { ForClients } from '../kubernetes/account-secret.ts'
 import { isOperatorsCa, readClientCa } from '../kubernetes/client-ca.ts'
@@ -38,14 +39,18 @@ interface Open {
   readonly passwordTime: PasswordTime | undefined
   /** The AccountSet that `endpoint` comes from, and when its Secrets were read. */
   readonly set: Pick<AccountSet, 'metadata' | 'spec'>
-  readonly readAt: number
+  readAt: number
+  /** A digest of everything that the other fields come from. Undefined if the clients' CA has a Secret of its own. */
+  readonly source: string | undefined
 }
+
+type Settings = Pick<Open, 'endpoint' | 'given' | 'latest' | 'set'>
 
 function splitPasswords({ password, otherPasswords, passwordHint, ...endpoint }: Endpoint) {
   return { endpoint, passwords: { password, otherPasswords, passwordHint } }
 }
 
-/** Reads the admin Secret and the CA Secret. Throws an `EndpointError` if either is missing or unusable. */
+/** Reads the admin Secret and the CA Secret. Throws an `EndpointError` if either is missing. */
 async function readSecrets(cluster: OperatorServices['cluster'], set: AccountSet) {
   const { namespace } = set.metadata
   async function readSecret(name: string, field: string) {
@@ -58,48 +63,73 @@ async function readSecrets(cluster: OperatorServices['cluster'], set: AccountSet
   const spec = set.spec.server
   const admin = await readSecret(spec.adminSecret, 'adminSecret')
   const ca = spec.tls?.caSecret ? await readSecret(spec.tls.caSecret, 'tls.caSecret') : undefined
+  const source = spec.clientTLS?.caSecret ? undefined : hash('sha256', JSON.stringify([spec, admin, ca]))
+  return { admin, ca, source }
+}
+
+/** Throws an `EndpointError` if a Secret is unusable. */
+function parseSecrets(set: AccountSet, { admin, ca }: Awaited<ReturnType<typeof readSecrets>>) {
+  const spec = set.spec.server
   const legacy = { username: findLegacyUsername(spec, admin), database: findLegacyDatabaseName(spec, admin) }
   const { endpoint, passwords } = splitPasswords(
     withLostRotationHint(readEndpoint(set, admin, ca), set, admin),
   )
-  return { admin, ca, given: { endpoint, legacy }, passwords }
+  return { given: { endpoint, legacy }, passwords }
+}
+
+/**
+ * Returns the source from which the database gets its admin passwords. After a rejected login, `refresh` finds a
+ * rotated password at once, before the reconciliation reports a problem.
+ */
+function followPasswords(
+  cluster: OperatorServices['cluster'],
+  latest: Open['latest'],
+  getLast: () => Settings | undefined,
+): PasswordSource {
+  async function refresh(): Promise<void> {
+    const before = getLast()
+    // The database that is asking has been replaced.
+    if (before?.latest !== latest) return
+    // An error is ignored here, because the next reconciliation encounters it too and reports it.
+    const read = await readSecrets(cluster, before.set)
+      .then((secrets) => parseSecrets(before.set, secrets))
+      .catch(() => undefined)
+    // A password for another server or user must not be sent to this one.
+    if (read && isDeepStrictEqual(read.given, before.given)) latest.passwords = read.passwords
+  }
+  return { current: () => latest.passwords, refresh }
 }
 
 const reportsRejectedLogin = ({ status }: AccountSet): boolean =>
   status?.conditions?.some(({ reason }) => reason === 'LoginRefused') === true
 
+/** How long the admin credentials are kept after their Secret has gone, and how long a deletion uses them. */
+export const KEEP_CREDENTIALS_MS = 10 * 60_000
+
 export type DatabaseCache = ReturnType<typeof createDatabaseCache>
 
 export function createDatabaseCache({ cluster, openDatabase, now, resyncMs }: OperatorServices) {
   let open: Open | undefined
+  /** The settings that were opened last. They outlast the admin Secret, which a namespace may lose before its AccountSet. */
+  let last: Settings | undefined
+  /** Since when the Secrets have been missing or unusable. */
+  let lostAt: number | undefined
   let hasOpened = false
   let adminSecretVersion: string | undefined
 
-  /**
-   * Returns the source from which the database gets its admin passwords. After a rejected login, `refresh` finds a
-   * rotated password at once, before the reconciliation reports a problem.
-   */
-  function followPasswords(latest: Open['latest']): PasswordSource {
-    async function refresh(): Promise<void> {
-      const before = open
-      // The database that is asking has been closed or replaced.
-      if (before?.latest !== latest) return
-      // An error is ignored here, because the next reconciliation encounters it too and reports it.
-      const read = await readSecrets(cluster, before.set).catch(() => undefined)
-      // A password for another server or user must not be sent to this one.
-      if (read && isDeepStrictEqual(read.given, before.given)) latest.passwords = read.passwords
-    }
-    return { current: () => latest.passwords, refresh }
-  }
+  const sourceOf = (latest: Open['latest']) => followPasswords(cluster, latest, () => last)
 
   /**
    * Reads the Secrets again, and opens the database. An open database is kept if its endpoint is unchanged, passwords
    * aside.
    */
-  async function reopen(set: AccountSet): Promise<DatabaseOrProblem> {
+  async function reopen(set: AccountSet): Promise<Open | { readonly problem: Problem }> {
     const { metadata, spec } = set
     const readAt = now()
-    const { admin, ca, given, passwords } = await readSecrets(cluster, set)
+    const secrets = await readSecrets(cluster, set)
+    const { admin, ca, source } = secrets
+    if (source !== undefined && open?.source === source) return Object.assign(open, { readAt })
+    const { given, passwords } = parseSecrets(set, secrets)
     adminSecretVersion = admin.metadata.resourceVersion
     const resolved =
       open && isDeepStrictEqual(given, open.given)
@@ -125,7 +155,7 @@ export function createDatabaseCache({ cluster, openDatabase, now, resyncMs }: Op
     open = {
       database:
         open?.database ??
-        openDatabase({ ...endpoint, ...passwords, passwordSource: followPasswords(latest), wasRejected }),
+        openDatabase({ ...endpoint, ...passwords, passwordSource: sourceOf(latest), wasRejected }),
       address,
       clientCa,
       sharesCa: isOperatorsCa(clientCa, endpoint.tls),
@@ -136,7 +166,10 @@ export function createDatabaseCache({ cluster, openDatabase, now, resyncMs }: Op
       passwordTime: hasLastingPassword ? readPasswordTime(admin) : undefined,
       set: { metadata, spec },
       readAt,
+      source,
     }
+    last = open
+    lostAt = undefined
     return open
   }
 
@@ -151,7 +184,7 @@ export function createDatabaseCache({ cluster, openDatabase, now, resyncMs }: Op
    * Returns the database for the AccountSet. The admin Secret is read again only after `resyncMs`, after a change of
    * `spec.server` or with `mustRead`, so that applying a password does not wait for that read.
    */
-  async function reach(set: AccountSet, mustRead: boolean): Promise<DatabaseOrProblem> {
+  async function connect(set: AccountSet, mustRead: boolean): ReturnType<typeof reopen> {
     const isCurrent =
       isFresh(open?.readAt, resyncMs, now()) && isDeepStrictEqual(open?.set.spec.server, set.spec.server)
     if (open && isCurrent && !mustRead) return open
@@ -160,12 +193,26 @@ export function createDatabaseCache({ cluster, openDatabase, now, resyncMs }: Op
     } catch (error) {
       if (!(error instanceof EndpointError)) throw error
       await close()
+      lostAt ??= now()
+      if (now() - lostAt >= KEEP_CREDENTIALS_MS) last = undefined
       return { problem: { reason: 'AdminSecretUnusable', message: error.message } }
     }
   }
 
+  /** Returns the last endpoint, for a deleted AccountSet. It reads the Secrets only if there is none. */
+  async function recall(
+    set: AccountSet,
+  ): Promise<{ readonly endpoint: Endpoint } | { readonly problem: Problem }> {
+    const settings = last ?? (await connect(set, true).finally(close))
+    if ('problem' in settings) return settings
+    const { endpoint, latest } = settings
+    return { endpoint: { ...endpoint, ...latest.passwords, passwordSource: sourceOf(latest) } }
+  }
+
   return {
-    reach,
+    reach: (set: AccountSet, mustRead: boolean): Promise<DatabaseOrProblem> => connect(set, mustRead),
+    recall,
+    lastEndpoint: (): HostAndPort | undefined => last?.endpoint,
     close,
     passwordTime: () => open?.passwordTime,
     adminSecretVersion: () => adminSecretVersion,

@@ -45,12 +45,16 @@ function canLogIn({ credential, password }: AccountSecret, lastStatus: StatusByC
   return password.is === 'live'
 }
 
+type Account = Pick<Served, 'is' | 'credential' | 'secret'> & Pick<Removed, 'orphan'>
+
+/** Whether the account is removed and no Login needs its password, so that the operator revokes it. */
+export const isEnding = ({ is, secret, orphan }: Account, lastStatus: StatusByCredential): boolean =>
+  is === 'removed' && (orphan === 'due' || !isInUse(secret, lastStatus))
+
 /** Whether somebody may be waiting for the status to report that this account's password was applied or revoked. */
-export function isAwaited(
-  { is, credential, secret }: Pick<Served, 'is' | 'credential' | 'secret'>,
-  lastStatus: StatusByCredential,
-): boolean {
-  if (is === 'removed' && !isInUse(secret, lastStatus)) return true
+export function isAwaited(account: Account, lastStatus: StatusByCredential): boolean {
+  if (isEnding(account, lastStatus)) return true
+  const { credential, secret } = account
   const before = lastStatus.get(credential)
   const isReported = before?.secretVersion === secret.version && before.state !== 'Pending'
   return secret.password.is !== 'notIssued' && !isReported
@@ -95,7 +99,7 @@ export function toDesiredUsers(
       ...(listed?.account.deliverTo && { rotates: rotationOf(listed.account) }),
       ...(listed && findPartner(set, listed)),
       ...readPasswords(accounts, lastStatus),
-      countsSessions: accounts.some((item) => overlapping.has(item)),
+      countsSessions: accounts.some((item) => overlapping.has(item) || 'orphan' in item),
       ...(isStatusCurrent && findAppliedVersion(accounts, lastStatus)),
       async reread() {
         const current = await Promise.all(accounts.map((item) => rereadSecret(cluster, item)))
@@ -138,7 +142,10 @@ async function rereadSecret(cluster: OperatorCluster, item: Served): Promise<Ser
   const stored = await cluster.getSecret({ namespace, name: `${credential}${SECRET_SUFFIX}` })
   const secret = stored && summarizeSecret(stored)
   const isSameAccount = secret && secret.set === set && secret.username === username
-  return isSameAccount ? { ...item, secret } : undefined
+  if (!isSameAccount) return undefined
+  // The wait of an orphan says nothing about a password that was minted since.
+  const hasChanged = item.is === 'removed' && secret.version !== item.secret.version
+  return hasChanged ? { ...item, secret, orphan: 'watched' } : { ...item, secret }
 }
 
 export function privilegesOf({
@@ -196,10 +203,11 @@ export const toRemovedPassword = (secret: AccountSecret): DesiredPassword => ({
 })
 
 /** Returns one account's desired password: that of its Secret, or a revocation if it is removed and no Login uses it. */
-function readAccount({ is, credential, secret }: Served, lastStatus: StatusByCredential): DualAccount {
+function readAccount(item: Served, lastStatus: StatusByCredential): DualAccount {
+  const { is, credential, secret } = item
   const { password, version: secretVersion, fullRevokeId } = secret
   const account = { credential, password, secretVersion, fullRevokeId, isRemoved: is === 'removed' }
-  if (is !== 'removed' || isInUse(secret, lastStatus)) return account
+  if (!isEnding(item, lastStatus)) return account
   const removal = toRemovedPassword(secret)
   if (password.is === 'revoked') return { ...account, password: removal }
   // With `dualPassword`, a new `fullRevokeId` terminates all sessions of the shared user. An account without a password

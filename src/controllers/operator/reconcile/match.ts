@@ -28,12 +28,16 @@ export interface Listed extends Names {
   readonly declaration: Declaration
   /** Undefined until the operator has created the Secret. */
   readonly secret: AccountSecret | undefined
+  /** The Secret was missing when this reconciliation began. */
+  readonly hasNewSecret?: true
 }
 
 /** A Secret whose account has been removed from the spec, or whose entry names another user than the Secret does. */
 export interface Removed extends Names {
   readonly is: 'removed'
   readonly secret: AccountSecret
+  /** Set by `orphans.ts` if the password ends with its Login. With `due`, that time has come. */
+  readonly orphan?: 'watched' | 'due'
 }
 
 /** An account that is not passed to the database. `message` gives the reason. */

@@ -6,6 +6,7 @@ import { hasPassed } from '../../../credentials/secret/expiry-time.ts'
 import { type AccountSet, listCredentials } from '../../../k8s/crds/account-set.ts'
 import type { AccountSecret } from '../kubernetes/account-secret.ts'
 import { byCredential, isAwaited } from './desired-state.ts'
+import { awaitsExpiry } from './end-dates.ts'
 import { isLeaving } from './teams/person.ts'
 import type { Scheduler } from './teams/scheduler.ts'
 
@@ -35,6 +36,7 @@ function mayHavePendingChange({ set, secrets, scheduler, now }: Snapshot): boole
   return (
     hasAwaitedAccount(set, secrets) ||
     secrets.some(({ password }) => password.is === 'live' && hasPassed(password.expiresAt, now)) ||
+    secrets.some((secret) => secret.team === undefined && awaitsExpiry(set, secret, now)) ||
     (set.status?.strayUsers ?? []).some(({ state }) => state !== undefined) ||
     (scheduler !== undefined && hasAwaitedMember(set, scheduler, now))
   )

@@ -1,6 +1,7 @@
 /**
  * Reconciles one AccountSet: reads its state, writes the Secrets, converges the database (makes it match the desired
- * state), publishes new addresses, deletes the Secrets of removed accounts, and writes the status. `apply` lists the phases.
+ * state), publishes new addresses, checks the Logins, deletes the Secrets of removed accounts, and writes the status.
+ * `apply` lists the phases.
  */
 
 import type { Repair } from '../../../databases/database.ts'
@@ -9,10 +10,26 @@ import { describeError, isConflict } from '../../../k8s/client/call-error.ts'
 import type { AccountSet, Removals, TeamStatus, UserStatus } from '../../../k8s/crds/account-set.ts'
 import { prepareConvergeRequest, type ServerMemory, type Work } from './converge-options.ts'
 import type { DatabaseCache } from './database-cache.ts'
-import { findOverlapping, isServed, type Served, type StatusByCredential } from './desired-state.ts'
+import {
+  byCredential,
+  findOverlapping,
+  isAwaited,
+  isServed,
+  type Served,
+  type StatusByCredential,
+} from './desired-state.ts'
+import { type FailedNotes, noteLogins } from './login-notes.ts'
 import type { Item } from './match.ts'
 import { describeKeptAddress, findMovingAccounts, moveAccounts, rejectWrongServer } from './moves.ts'
 import { type Observed, observe, type Watched } from './observe.ts'
+import {
+  followOrphans,
+  hasNewlyDue,
+  isOrphan,
+  markOrphans,
+  type Orphans,
+  withoutUnawaitedSessions,
+} from './orphans.ts'
 import { finishRemoval, rememberLocked } from './removal.ts'
 import { nextRemovals } from './removed-users.ts'
 import { listRepairs, openRepairLog, type RepairLog, recordRepairs } from './repair-log.ts'
@@ -36,7 +53,7 @@ import { createScheduler, type Scheduler } from './teams/scheduler.ts'
 import { withLostMembers } from './teams/status.ts'
 import { beginTeams, hasTeams, NO_TEAMS, type TeamWork } from './teams/teams.ts'
 
-/** What a process remembers about an AccountSet between reconciliations. Losing it does not change what is applied. */
+/** What a process remembers about an AccountSet between reconciliations. Losing it can only delay a change. */
 export interface Memory extends ServerMemory {
   readonly databaseCache: DatabaseCache
   /** How many reconciliations in a row have left something to retry. */
@@ -44,6 +61,8 @@ export interface Memory extends ServerMemory {
   /** Schedules the team members. Set only while the AccountSet has teams, or Secrets of a removed team remain. */
   scheduler?: Scheduler | undefined
   repairLog?: RepairLog | undefined
+  failedNotes?: FailedNotes | undefined
+  orphans?: Orphans | undefined
 }
 
 export interface Outcome {
@@ -75,11 +94,13 @@ export async function reconcileAccountSet(
     return observed ? await apply(services, observed, memory, watched) : { set: undefined, overlap: '' }
   } catch (error) {
     memory.retries += 1
+    // The operator may have missed a Login or a session. A conflict only means that it has read an older object.
+    if (!isConflict(error)) memory.orphans = undefined
     return { set: await reportFailure(services, watched.set, memory, error), overlap: '' }
   }
 }
 
-/** Runs the five phases in order. Each phase receives the results of the earlier ones. */
+/** Runs the six phases in order. Each phase receives the results of the earlier ones. */
 async function apply(
   services: OperatorServices,
   observed: Observed,
@@ -90,7 +111,8 @@ async function apply(
   const afterSecrets = await declareAccounts(context)
   const afterDatabase = await convergeDatabase(context, afterSecrets, watched)
   const afterMoves = await publishAddresses(context, afterDatabase)
-  const afterRemovals = await finishRemovals(context, afterMoves)
+  const afterLogins = await checkLogins(context, afterMoves, watched)
+  const afterRemovals = await finishRemovals(context, afterLogins)
   return reportResults(context, afterRemovals)
 }
 
@@ -112,7 +134,9 @@ interface AfterSecrets {
 /** Phase 1: writes the Secrets of the teams and accounts, deletes those of removed teams, and selects a batch of members. */
 async function declareAccounts({ services, observed, memory }: Context): Promise<AfterSecrets> {
   const teamWork = await beginTeamsIfAny(services, observed, memory)
-  const { items, failures } = await writeSecrets(services.cluster, observed.set, observed.items)
+  const { set, clusterId } = observed
+  const marked = markOrphans(observed.items, clusterId, byCredential(set.status?.users), memory.orphans)
+  const { items, failures } = await writeSecrets(services.cluster, set, marked)
   return { teamWork, items, served: items.filter(isServed), failures }
 }
 
@@ -163,24 +187,49 @@ async function publishAddresses(
   return { ...previous, statuses, teams, keptAddress }
 }
 
+/** Phase 4: notes which Logins live in this cluster, and follows those of removed accounts. A revocation never waits for it. */
+async function checkLogins(
+  { services, observed, memory }: Context,
+  previous: AfterMoves,
+  { revocationWaiting }: Watched,
+): Promise<AfterMoves> {
+  const { served, teamWork } = previous
+  const lastStatus = byCredential(observed.set.status?.users)
+  const hasJustBeenRevoked = (item: Served) =>
+    isAwaited(item, lastStatus) &&
+    (item.is === 'removed' || item.secret.password.is === 'revoked') &&
+    previous.statuses.get(item.credential)?.state === 'Applied'
+  const reportsRevocation = teamWork.isAwaited || served.some(hasJustBeenRevoked)
+  const mustHurry = () => reportsRevocation || revocationWaiting?.aborted === true
+  const work = { served, statuses: previous.statuses, clusterId: observed.clusterId, mustHurry }
+
+  memory.orphans = await followOrphans(services, work, memory.orphans)
+  const { statuses, failed } = await noteLogins(services, work, memory.failedNotes)
+  memory.failedNotes = failed
+  return { ...previous, statuses: withoutUnawaitedSessions(served, statuses, lastStatus) }
+}
+
 interface AfterRemovals extends AfterMoves {
-  /** The AccountSet, which is newer than the observed one if phase 4 has written the status. */
+  /** The AccountSet, which is newer than the observed one if phase 5 has written the status. */
   readonly set: AccountSet
   readonly users: readonly UserStatus[]
   readonly removed: Removals | undefined
 }
 
-/** Phase 4: records the removed users that are locked, and deletes their Secrets. */
-async function finishRemovals({ services, observed }: Context, previous: AfterMoves): Promise<AfterRemovals> {
+/** Phase 5: records the removed users that are locked, and deletes their Secrets. */
+async function finishRemovals(
+  { services, observed, memory }: Context,
+  previous: AfterMoves,
+): Promise<AfterRemovals> {
   const { items, served, statuses, teams, answer } = previous
   const { results = [], openUsers = [] } = toConverged(answer) ?? {}
   const set = await rememberLocked(services, observed.set, served, statuses, results)
-  const users = await finishAccounts(services, set, items, statuses)
+  const users = await finishAccounts(services, set, items, statuses, memory.orphans)
   const removed = nextRemovals(set, { items, teams, openUsers }, services.now())
   return { ...previous, set, users, removed }
 }
 
-/** Phase 5: writes the status, and decides what the next reconciliation waits for. */
+/** Phase 6: writes the status, and decides what the next reconciliation waits for. */
 async function reportResults(
   { services, observed, memory }: Context,
   previous: AfterRemovals,
@@ -195,7 +244,7 @@ async function reportResults(
 
   const mustRetry =
     problem || found.keptAddress || failures.length > 0 || rows.some(({ state }) => state === 'Pending')
-  memory.retries = mustRetry ? memory.retries + 1 : 0
+  memory.retries = mustRetry || hasNewlyDue(served, memory.orphans) ? memory.retries + 1 : 0
   // While the server cannot be used, the team members wait for the next retry.
   const peopleDelay = 'problem' in answer ? undefined : memory.scheduler?.nextDelay(services.now())
   return { set: written, overlap: nameOverlap(findOverlapping(served, statuses)), peopleDelay }
@@ -273,11 +322,15 @@ async function finishAccounts(
   set: AccountSet,
   items: readonly Item[],
   statuses: StatusByCredential,
+  orphans: Orphans | undefined,
 ): Promise<readonly UserStatus[]> {
   const users: UserStatus[] = []
   for (const item of items) {
     const status = item.is === 'rejected' ? statusOfRejected(item) : statuses.get(item.credential)
-    const user = status && item.is === 'removed' ? await finishRemoval(services, set, item, status) : status
+    const user =
+      status && item.is === 'removed'
+        ? await finishRemoval(services, set, item, status, isOrphan(item, orphans))
+        : status
     if (user) users.push(user)
   }
   return users

@@ -7,7 +7,7 @@ import { CallError } from '../../../k8s/client/call-error.ts'
 import type { AccountSet, UserStatus } from '../../../k8s/crds/account-set.ts'
 import { loginOf } from '../kubernetes/account-secret.ts'
 import type { OperatorCluster } from '../kubernetes/cluster.ts'
-import { byCredential, isInUse, removalIdOf, type Served, type StatusByCredential } from './desired-state.ts'
+import { byCredential, isEnding, removalIdOf, type Served, type StatusByCredential } from './desired-state.ts'
 import type { Item } from './match.ts'
 import { addRemovedUsers } from './removed-users.ts'
 import { announce, report } from './report.ts'
@@ -25,8 +25,8 @@ export async function rememberLocked(
   results: readonly UserResult[],
 ): Promise<AccountSet> {
   const lastStatus = byCredential(set.status?.users)
-  const isGoing = ({ is, credential, secret }: Served) =>
-    is === 'removed' && !isInUse(secret, lastStatus) && statuses.get(credential)?.state === 'Applied'
+  const isGoing = (item: Served) =>
+    isEnding(item, lastStatus) && statuses.get(item.credential)?.state === 'Applied'
   const staying = new Set(served.filter((item) => !isGoing(item)).map(({ username }) => username))
   const locked = served
     .filter((item) => !staying.has(item.username) && !wasNeverManaged(item, results))
@@ -54,12 +54,10 @@ export async function finishRemoval(
   set: AccountSet,
   item: Served,
   user: UserStatus,
+  isOrphan: boolean,
 ): Promise<UserStatus | undefined> {
-  if (isInUse(item.secret, byCredential(set.status?.users))) {
-    // Released versions write exactly this text. If it differed, two versions would keep overwriting each other's status.
-    const warning = `the account has left the list, but Login "${loginOf(item.secret)}" may still use its password: it stays until the Login or kubectl revoke ends that password`
-    return { ...user, warnings: [warning, ...(user.warnings ?? [])] }
-  }
+  if (!isEnding(item, byCredential(set.status?.users)))
+    return { ...user, warnings: [describeKeptPassword(item, isOrphan), ...(user.warnings ?? [])] }
   if (user.state !== 'Applied') return user
   const remaining = await deleteSecret(services.cluster, item, user)
   if (remaining) return remaining
@@ -68,9 +66,17 @@ export async function finishRemoval(
     ? 'The user keeps its other password.'
     : 'The user is locked, and has no session.'
   const outcome = user.warnings?.join(' ') ?? state
-  const note = tidy(`${item.credential} has left the list, and its Secret is deleted. ${outcome}`)
+  const cause = isOrphan ? 'has left the list, its Login is gone' : 'has left the list'
+  const note = tidy(`${item.credential} ${cause}, and its Secret is deleted. ${outcome}`)
   await announce(services, set, { reason: 'AccountRemoved', note, isWarning: false })
   return undefined
+}
+
+function describeKeptPassword({ secret }: Served, isOrphan: boolean): string {
+  if (isOrphan)
+    return `the account has left the list, and Login "${loginOf(secret)}" no longer exists: the operator revokes its password once the user has had no session for ten minutes`
+  // Released versions write exactly this text. If it differed, two versions would keep overwriting each other's status.
+  return `the account has left the list, but Login "${loginOf(secret)}" may still use its password: it stays until the Login or kubectl revoke ends that password`
 }
 
 /**

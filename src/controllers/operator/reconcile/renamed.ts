@@ -7,7 +7,7 @@ import { readRecord } from '../../../credentials/secret/record.ts'
 import { type Identity, indexByUser, lastRevokeOf } from '../../../databases/desired-user.ts'
 import type { Converged, OpenUser, UserResult } from '../../../databases/results.ts'
 import type { OperatorCluster } from '../kubernetes/cluster.ts'
-import { isInUse, type Served, type StatusByCredential } from './desired-state.ts'
+import { isEnding, type Served, type StatusByCredential } from './desired-state.ts'
 
 /** An account or a team member whose revocation is not applied yet. */
 export interface Revoking {
@@ -30,10 +30,11 @@ export function findRevokingAccounts(
   served: readonly Served[],
   lastStatus: StatusByCredential,
 ): readonly Revoking[] {
-  return served.flatMap(({ is, credential, username, secret }) => {
+  return served.flatMap((item) => {
+    const { credential, username, secret } = item
     const { password } = secret
     const before = lastStatus.get(credential)
-    const isLeaving = is === 'removed' && !isInUse(secret, lastStatus)
+    const isLeaving = isEnding(item, lastStatus)
     // A revocation may have preceded a live password, and the database may not have seen it yet.
     const hasRevoke = lastRevokeOf(password) !== undefined
     const isApplied = before?.state === 'Applied' && before.secretVersion === secret.version

@@ -19,9 +19,8 @@ export async function writeSecrets(cluster: OperatorCluster, set: AccountSet, pl
   const failures: CallError[] = []
   for (const item of planned) {
     try {
-      items.push(
-        item.is === 'listed' && !fitsExceptForMove(item) ? await writeSecret(cluster, set, item) : item,
-      )
+      const needsWrite = item.is === 'listed' && !fitsExceptForMove(item)
+      items.push(needsWrite ? await writeSecret(cluster, set, markNewSecret(item)) : item)
     } catch (error) {
       if (!(error instanceof CallError)) throw error
       failures.push(error)
@@ -31,6 +30,8 @@ export async function writeSecrets(cluster: OperatorCluster, set: AccountSet, pl
   }
   return { items, failures }
 }
+
+const markNewSecret = (item: Listed): Listed => (item.secret ? item : { ...item, hasNewSecret: true })
 
 async function writeSecret(cluster: OperatorCluster, set: AccountSet, item: Listed): Promise<Item> {
   const empty = emptySecret(set, item.credential)

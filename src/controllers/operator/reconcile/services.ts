@@ -17,3 +17,7 @@ export interface OperatorServices extends Pick<Deps, 'now' | 'log'> {
   /** The longest time between two reconciliations of an AccountSet, and between two reads of its admin Secret. */
   readonly resyncMs: number
 }
+
+/** The current time by the API server's clock. */
+export const clusterNow = ({ now, clockOffsetMs }: Pick<OperatorServices, 'now' | 'clockOffsetMs'>): number =>
+  now() + (clockOffsetMs?.() ?? 0)

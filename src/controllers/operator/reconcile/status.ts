@@ -76,23 +76,24 @@ export function statusOfServed(
 }
 
 /**
- * Adds the last row's warnings and `missingRights` to a result that `awaitsInspection`: the preparation has not yet
+ * Adds the last row's findings to a result that `awaitsInspection`: the preparation has not yet
  * reported on the access levels in this process. Otherwise each restart would hide its warnings for a while, and then
  * announce them again. The status does not record which warnings are the preparation's, so all are kept, unless the spec
  * has changed.
  */
-export function withLastFindings<T extends Pick<Row, 'warnings' | 'missingRights'>>(
+export function withLastFindings<T extends Pick<Row, 'warnings' | 'missingRights' | 'bypasses'>>(
   { metadata, status }: AccountSet,
   row: T,
   last: Row | undefined,
 ): T {
   if (last === undefined || status?.observedGeneration !== metadata.generation) return row
-  const { warnings = [], missingRights } = last
+  const { warnings = [], missingRights, bypasses } = last
   const allWarnings = [...new Set([...warnings, ...(row.warnings ?? []).map(tidy)])]
   return {
     ...row,
     ...(allWarnings.length > 0 && { warnings: allWarnings }),
     ...(missingRights && { missingRights }),
+    ...(bypasses && { bypasses }),
   }
 }
 
@@ -112,16 +113,19 @@ export function resultFor(
   }
 }
 
-function statusOfResult(
-  { credential, secret }: Served,
-  before: UserStatus | undefined,
-  result: UserResult,
-): UserStatus {
+function statusOfResult(item: Served, before: UserStatus | undefined, result: UserResult): UserStatus {
+  const { credential, secret } = item
+  // A deleted Secret has taken the record of its password with it. Assume that there was one, until the server answers.
+  const mayHaveLostPassword =
+    item.is === 'listed' &&
+    item.hasNewSecret &&
+    before?.secretVersion !== undefined &&
+    result.state === 'Pending'
   // `hasOtherPassword` means that the user has a password from before the first mint. Only an applied user has been fully
   // examined, so any other keeps its last value. Without the flag, the password would not count as in use (`isInUse`),
   // and removing the account would lock its application out.
-  const keepsPassword =
-    result.state !== 'Applied' && secret.password.is === 'notIssued' && before?.hasOtherPassword
+  const hadPassword = before?.hasOtherPassword || mayHaveLostPassword
+  const keepsPassword = result.state !== 'Applied' && secret.password.is === 'notIssued' && hadPassword
   return { credential, ...result, ...(keepsPassword && { hasOtherPassword: true }) }
 }
 
@@ -229,6 +233,7 @@ export type Row = Pick<
   | 'message'
   | 'warnings'
   | 'missingRights'
+  | 'bypasses'
   | 'unequalUsers'
   | 'exclusiveAccess'
   | 'blockingCode'

@@ -8,7 +8,8 @@ export interface AccountSetSpec {
   /**
    * The accounts to manage. An entry for a person creates one account, and an entry for an application
    * creates two. Each account has its own Secret and Credential. When you remove an entry, the operator
-   * locks its users and deletes their Secrets.
+   * locks its users and deletes their Secrets. It keeps a password that a Login uses until that Login is
+   * gone too.
    */
   readonly accounts?: readonly AccountSpec[]
   /**
@@ -242,10 +243,17 @@ export interface AccountSpec {
    */
   readonly deliverTo?: string
   /**
-   * The maximum TTL of a minted password, such as `30m` or `720h`. Must be at least `10s`. Mutually
+   * The maximum TTL of a minted password, such as `30m` or `30d`. Must be at least `10s`. Mutually
    * exclusive with `deliverTo`. See docs/people/password-expiry.md.
    */
   readonly maxTTL?: string
+  /**
+   * The end date of the account, as an RFC 3339 time with a zone, such as `2030-06-28T17:00:00Z`. At
+   * that time, its password expires and its sessions are terminated, and no password can be minted
+   * afterward. Moving or removing the date never restores a password. Mutually exclusive with
+   * `deliverTo`. See docs/people/password-expiry.md.
+   */
+  readonly notAfter?: string
   /**
    * If true, the operator takes over an existing user. The user keeps its password until you first mint
    * or revoke one. See docs/import/migrating-manually.md.
@@ -292,6 +300,13 @@ export interface TeamSpec {
    * Kubernetes cannot detect when someone leaves a group. See docs/people/password-expiry.md.
    */
   readonly maxTTL: string
+  /**
+   * The end date of the team, as an RFC 3339 time with a zone, such as `2030-06-28T17:00:00Z`. At that
+   * time, the passwords of all members expire and their sessions are terminated, and no password can be
+   * minted afterward. Moving or removing the date never restores a password. See
+   * docs/people/password-expiry.md.
+   */
+  readonly notAfter?: string
   /**
    * If true, mint requests must include a reason, for example with `kubectl mint --reason`. Revocations
    * never require a reason.
@@ -396,6 +411,12 @@ export interface UserStatus {
    */
   readonly missingRights?: string
   /**
+   * On PostgreSQL, the kinds of objects through which the access level can exceed its limits:
+   * `Partition`, `DefinerRoutine` or `View`. For each, `warnings` names the objects and has the SQL that
+   * closes or accepts them.
+   */
+  readonly bypasses?: readonly ('Partition' | 'DefinerRoutine' | 'View')[]
+  /**
    * How the two users of the entry differ, if a rotation could break the application. The Credential
    * also shows this field. The `warnings` of the first user have the complete fix. See
    * docs/applications/rotation-problems.md#unequal-users.
@@ -414,7 +435,8 @@ export interface UserStatus {
   readonly blockingCode?: string
   /**
    * True if the user can log in with a password that the account Secret does not have, for example after
-   * `adopt`. Present only if no password has been minted yet, or with `hasStalePassword`.
+   * `adopt` or the deletion of the Secret. Present only if no password has been minted yet, or with
+   * `hasStalePassword`.
    */
   readonly hasOtherPassword?: true
   /**
@@ -423,10 +445,20 @@ export interface UserStatus {
    */
   readonly hasStalePassword?: true
   /**
+   * True if the password is stale because the AccountSet was deleted. The locked user counts as
+   * `Applied`.
+   */
+  readonly isEndedByDeletion?: true
+  /**
    * True if a rotation had retired the password, and a restore has brought it back. The password works,
    * and its Login rotates once. The Credential also shows this field.
    */
   readonly hasRetiredPassword?: boolean
+  /**
+   * The time at which the operator ended the password because of `notAfter`. The password stays expired
+   * if the date is moved or removed.
+   */
+  readonly expiredAt?: string
   /**
    * True if an unfinished revocation keeps the user locked, so that none of its passwords works. The
    * Credential also shows this field. See `message` for the cause.
@@ -502,6 +534,12 @@ export interface TeamStatus {
    */
   readonly missingRights?: string
   /**
+   * On PostgreSQL, the kinds of objects through which the access level can exceed its limits:
+   * `Partition`, `DefinerRoutine` or `View`. For each, `warnings` names the objects and has the SQL that
+   * closes or accepts them.
+   */
+  readonly bypasses?: readonly ('Partition' | 'DefinerRoutine' | 'View')[]
+  /**
    * True if revoking a member's password does not terminate their sessions. See
    * `spec.server.allowOpenSessions`.
    */
@@ -534,6 +572,23 @@ export interface TeamStatus {
    * applied because the account was revoked after it was minted.
    */
   readonly staleVersions?: string
+  /**
+   * Those of `staleVersions` whose password ended when the AccountSet was deleted.
+   */
+  readonly endedByDeletionVersions?: string
+  /**
+   * The passwords of members that the operator has ended because of `notAfter`.
+   */
+  readonly expired?: readonly {
+    /**
+     * The time at which the operator ended them.
+     */
+    readonly at: string
+    /**
+     * A space-separated list with the `resourceVersion` of each of their Secrets.
+     */
+    readonly versions: string
+  }[]
   /**
    * Up to 20 members whose latest password or revocation is not applied, with failures first.
    */

@@ -23,7 +23,9 @@ export async function takeAndCheck(play: Play, step: Step): Promise<readonly str
   if (step.do === 'let all passwords expire') broken.push(...(await checkExpiry(play)))
   if (step.do === 'settle') {
     for (const holder of HOLDERS) {
-      recordAppliedRevoke(play, holder, hadAccess.includes(holder))
+      // A revoked member's user is not created again after a restore, and only its marker would record the revocation.
+      if (await play.administrator.findUser(play.cluster.namesOf(holder).username))
+        recordAppliedRevoke(play, holder, hadAccess.includes(holder))
       broken.push(...(await checkHolder(play, holder)), ...(await checkReplica(play, holder)))
     }
   }

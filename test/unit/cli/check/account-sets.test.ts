@@ -108,10 +108,20 @@ describe('check', () => {
     ['spec.server.tls: must be a map', ({ server }) => set(server, { tls: true })],
     [
       'spec.accounts[1].maxTTL: must be a duration',
-      ({ accounts }) => accounts.splice(1, 9, { name: 'b', maxTTL: '7d' }),
+      ({ accounts }) => accounts.splice(1, 9, { name: 'b', maxTTL: '1w' }),
+    ],
+    ...['2030-06-28', '2030-06-28T17:00:00', '2030-06-28 17:00:00Z', '2030-02-30T17:00:00Z'].map(
+      (notAfter): Row => [
+        'spec.accounts[1].notAfter: must be a date with a time and a zone, such as 2030-06-28T17:00:00Z',
+        ({ accounts }) => accounts.splice(1, 9, { name: 'b', notAfter }),
+      ],
+    ),
+    [
+      '[0]: notAfter and deliverTo do not combine',
+      ({ web }) => set(web, { notAfter: '2030-06-28T17:00:00Z' }),
     ],
     [
-      'spec.accounts[1].maxTTL: must be a duration of at least 10s, in h, m and s',
+      'spec.accounts[1].maxTTL: must be a duration of at least 10s, in d, h, m and s',
       ({ accounts }) => accounts.splice(1, 9, { name: 'b', maxTTL: 8 }),
     ],
     ['spec.server.database: must be a string: quote it', ({ server }) => set(server, { database: 2026 })],
@@ -208,6 +218,7 @@ describe('check', () => {
       'account cdc has two users and no role',
     ],
     [{ owners: ['app'] }, { teams: [TEAM] }],
+    [{}, { teams: [{ ...TEAM, maxTTL: '3d', notAfter: '2020-06-28T17:00:00.5+02:00' }] }],
     [{ host: RDS, clientHost: 'pgbouncer.db.svc' }, {}, 'set spec.server.poolerAuth'],
     [{ host: RDS, ...POOLED }, {}],
     [{ host: 'orders-rw', clientHost: 'orders-pooler-rw' }, {}],

@@ -468,3 +468,14 @@ test('-n with a namespace that does not exist is an error', async () => {
   const findings = await createCluster('apiserver').examine('typo')
   expect(findings[0]).toMatchObject({ level: 'error', object: 'namespace/typo', problem: 'does not exist' })
 })
+
+test('the request goes to a chosen namespace, because it fails at first in one that was just lost', async () => {
+  const cluster = createCluster('apiserver')
+  answerTo(cluster, /\/namespaces\/mintonce\/credentials$/, 500)
+  const levelOfRequest = async () => (await cluster.examine()).find((each) => each.check === 'api')?.level
+  expect(await levelOfRequest()).toBe('error')
+
+  const roleRef = { kind: 'ClusterRole', name: 'mintonce:accounts' }
+  cluster.add(object('rbac.authorization.k8s.io/v1', 'RoleBinding', 'db/mintonce:accounts', { roleRef }))
+  expect(await levelOfRequest()).toBe('ok')
+})

@@ -1,5 +1,4 @@
 /** `check` and `doctor` do work in proportion to their input. bench/rows/check.ts measures the time. */
-import { Session } from 'node:inspector/promises'
 import { expect, test } from 'vitest'
 import { examine } from '../../../../src/cli/doctor/doctor.ts'
 import { readLive } from '../../../../src/cli/doctor/live.ts'
@@ -8,42 +7,7 @@ import { serveLists } from '../../../support/in-memory/listed-cluster.ts'
 import type { Anything } from '../../../support/kube.ts'
 import { checkObjects } from '../../../support/processes/check.ts'
 import { asLive, bystanders, deployment, LAYOUTS } from '../../../support/samples/applications.ts'
-
-/** The calls of each function in `src`, as V8 counts them. A scan of a list calls its callback for each item. */
-async function countCalls(work: () => Promise<unknown>): Promise<ReadonlyMap<string, number>> {
-  const session = new Session()
-  session.connect()
-  try {
-    await session.post('Profiler.enable')
-    await session.post('Profiler.startPreciseCoverage', { callCount: true })
-    await work()
-    const { result } = await session.post('Profiler.takePreciseCoverage')
-    const scripts = result.filter(({ url }) => url.includes('/src/') && !url.includes('node_modules'))
-    return new Map(
-      scripts.flatMap(({ url, functions }) =>
-        functions.map(({ functionName, ranges: [whole] }) => [
-          `${url} ${functionName}@${whole?.startOffset}`,
-          whole?.count ?? 0,
-        ]),
-      ),
-    )
-  } finally {
-    session.disconnect()
-  }
-}
-
-const [SMALL, LARGE] = [10, 100]
-
-/** Each function is judged by itself, so that a cheap scan cannot hide behind the rest of the work. */
-async function expectLinear(run: (count: number) => Promise<unknown>): Promise<void> {
-  const small = await countCalls(() => run(SMALL))
-  const large = await countCalls(() => run(LARGE))
-  const total = [...large.values()].reduce((sum, calls) => sum + calls, 0)
-  expect(total, 'V8 counts the calls').toBeGreaterThan(100 * LARGE)
-  // The allowance covers a second page, and the first few messages of a kind.
-  const growing = [...large].filter(([name, calls]) => calls > 12 * (small.get(name) ?? 0) + 10 * LARGE)
-  expect(growing).toEqual([])
-}
+import { expectLinear } from '../linear.ts'
 
 const { 'in one namespace': inOne, 'in many namespaces': inMany, 'in one Cluster': inOneCluster } = LAYOUTS
 

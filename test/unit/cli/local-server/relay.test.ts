@@ -42,9 +42,11 @@ test('forwards every request that the web UI makes', async () => {
     await reader.list('db')
     await reader.get({ namespace: 'db', name: 'orders.web' })
   }
+  await page.dryRun('revoke', credential().metadata)
   await page.mint(credential(), 900)
   await page.revoke(credential())
-  expect(passed).toHaveLength(11)
+  expect(passed).toHaveLength(12)
+  expect(passed.at(-3)?.url).toContain('/revoke?dryRun=All')
   const [mint, revoke] = passed.slice(-2)
   expect(revoke?.url).toContain(`${KUBE_ORIGIN}${ACCOUNT}/revoke`)
   expect(await mint?.json()).toMatchObject({

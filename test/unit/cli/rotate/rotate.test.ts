@@ -160,6 +160,13 @@ describe('--wait', () => {
     expect(await run(WAIT)).toMatchObject(fails(/kustomize-controller has set .*commit a new value/s))
   })
 
+  test('does not blame a manifest for the request of import finish', async () => {
+    const { world, run } = await start({ spec: { rotation: { request: 'import-1' } } })
+    const fieldsV1 = { 'f:spec': { 'f:rotation': { 'f:request': {} } } }
+    Object.assign(world.login.metadata, { managedFields: [{ manager: 'mintonce-import', fieldsV1 }] })
+    expect(await run(WAIT)).toMatchObject({ code: 0, stderr: '' })
+  })
+
   test('fails if the rotation is abandoned', async () => {
     const { world, helper, hooks, run } = await start()
     hooks.duringPause = async () => {

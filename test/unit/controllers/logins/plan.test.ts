@@ -80,6 +80,9 @@ const byHandIn = (key: string): Given => ({
   quietMs: 3000,
 })
 const IN_SET = { accountSet: 'orders' }
+/** The operator has created the Secret of a again, and has found that its user can log in. */
+const RECREATED = unused('a', { ...IN_SET, origin: 'Migrated' })
+const ONE_RECREATED: Given = { spec: only('a'), accounts: [RECREATED] }
 const seenTimes = (count: number) => ({
   sessionChecks: new Map([['db/a', new Set(['1', '2', '3'].slice(0, count))]]),
 })
@@ -324,6 +327,15 @@ const TABLE: Readonly<Record<string, readonly Row[]>> = {
     ['another Login controller may hold it', LOST, 'WaitingForHelper for 3 s', 'may deliver'],
     ['nobody holds it, and the engine is pending', { ...LOST, accounts: [minted('a1'), minted('b1', PENDING)], quietMs: HOUR_MS }, 'WaitingForEngine'],
     ['nobody delivers it', { ...LOST, quietMs: 3000 }, 'mint b'],
+  ],
+  'the account Secret of a was deleted': [
+    ['b is idle', { accounts: [RECREATED, unused('b')], secret: claimed('b') }, 'mint b'],
+    ['the operator has not checked the user', { accounts: [{ ...RECREATED, ...PENDING }, unused('b')] }, 'WaitingForEngine'],
+    ['a is the only account', ONE_RECREATED, 'RotationBlocked', 'mintonce rotate orders -n shop'],
+    ['the username is fixed', { ...FIXED, accounts: [RECREATED, unused('b')] }, 'RotationBlocked', 'still has a password'],
+    ['a rotation is requested', { ...ONE_RECREATED, spec: { ...only('a'), ...REQUESTED.spec }, secret: claimed('a') }, 'mint a'],
+    ['a rotation is due', { ...ONE_RECREATED, spec: { ...only('a'), rotation: { schedule: '@hourly' } }, secret: claimed('a') }, 'mint a'],
+    ['the user has no password', { ...ONE_RECREATED, accounts: [unused('a', IN_SET)], secret: claimed('a') }, 'mint a'],
   ],
   'the pods move to b1': [
     ['the consumers are unknown', { ...ROLLING, consumers: 'unknown' }, 'find-consumers'],

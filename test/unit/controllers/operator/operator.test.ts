@@ -197,15 +197,6 @@ test('a reconciliation that is stuck in the queue of its server gives up its slo
   expect([before < worlds.length, world.server.opened.length]).toEqual([true, before + 1])
 })
 
-test('a deleted AccountSet leaves its users and Secrets, and its connection closes', async () => {
-  const world = createWorld([JANE])
-  const { send, countPasses, operator } = await start(world)
-  world.calls.length = 0
-  send('DELETED', world.set())
-  expect(await countPasses(2 * RESYNC_MS)).toBe(0)
-  expect([world.calls, world.server.closed, operator.sets()]).toEqual([[], 1, []])
-})
-
 test('without its watch on Secrets it is not ready, and a revocation is applied on the resync', async () => {
   const world = createWorld([JANE])
   const { operator } = await start(world, { canWatchSecrets: false })

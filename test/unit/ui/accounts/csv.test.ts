@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
 import { toCsv } from '../../../../src/ui/accounts/csv.ts'
-import { credential, MINTED, PERSON, REVOKED } from '../credential.ts'
+import { credential, EXPIRED, EXPIRED_AT, MINTED, PERSON, REVOKED } from '../credential.ts'
 
 test('the file has a byte order mark, a header, and a line for each account', () => {
   const minted = credential({
@@ -9,9 +9,9 @@ test('the file has a byte order mark, a header, and a line for each account', ()
     applied: ['True', 'Applied'],
   })
   expect(toCsv([minted, credential()]).split('\r\n')).toEqual([
-    '\ufeff"Namespace","Account","User","State","Password","Since","Minted by","Ends","Login","Format","Address","Message","Team","Person","Reason","Slot"',
-    '"db","orders.web","web","Minted","Works","2026-02-28T12:00:00Z","jane","2026-03-02T12:00:00Z","shop/orders","scram-sha-256","postgresql://orders/app","look","","","",""',
-    '"db","orders.web","web","Not minted","No password","","","","","","","","","","",""',
+    '\ufeff"Namespace","Account","User","State","Password","Since","Minted by","Ends","Login","Format","Address","Message","Team","Person","Reason","Slot","End date"',
+    '"db","orders.web","web","Minted","Works","2026-02-28T12:00:00Z","jane","2026-03-02T12:00:00Z","shop/orders","scram-sha-256","postgresql://orders/app","look","","","","",""',
+    '"db","orders.web","web","Not minted","No password","","","","","","","","","","","",""',
     '',
   ])
 })
@@ -32,7 +32,9 @@ test.each([
   ['jane-doe+db@example.org', '"jane-doe+db@example.org"'],
 ])('the user %j is saved as %s', (user, cell) => {
   const [, line] = toCsv([credential({ spec: { user } })]).split('\r\n')
-  expect(line).toBe(`"db","orders.web",${cell},"Not minted","No password","","","","","","","","","","",""`)
+  expect(line).toBe(
+    `"db","orders.web",${cell},"Not minted","No password","","","","","","","","","","","",""`,
+  )
 })
 
 test('the Password column has the labels of the UI', () => {
@@ -41,11 +43,18 @@ test('the Password column has the labels of the UI', () => {
     credential({ password: MINTED, applied: ['False', 'Pending'] }),
   ])
   expect(csv).toContain('"Revoked","Rejected"')
-  expect(csv).toContain('"Minted","Pending"')
+  expect(csv).toContain('"Minted","May work"')
 })
 
-test('a line ends with the team, the person, the reason and the slot, as text', () => {
+test('a line has the team, the person, the reason and the slot, as text', () => {
   const spec = { ...PERSON.spec, person: '@jane\n"doe"', slot: 3 }
   const [, line] = toCsv([credential({ ...PERSON, spec, password: MINTED, reason: '=1+1' })]).split('\r\n')
-  expect(line).toMatch(/,"orders.analysts","'@jane ""doe""","'=1\+1","3"$/)
+  expect(line).toMatch(/,"orders.analysts","'@jane ""doe""","'=1\+1","3",""$/)
+})
+
+test('an expired password is saved as expired, with its time and the end date', () => {
+  const spec = { notAfter: '2026-06-01T00:00:00Z' }
+  const [, line] = toCsv([credential({ ...EXPIRED, spec, applied: ['True', 'Applied'] })]).split('\r\n')
+  expect(line).toContain(`"Expired","Rejected","","","${EXPIRED_AT}"`)
+  expect(line).toMatch(/,"2026-06-01T00:00:00Z"$/)
 })

@@ -5,7 +5,7 @@ import { credential, MINTED, NOW, type Parts, REVOKED } from '../credential.ts'
 const PARTS: Readonly<Record<string, Parts>> = {
   db10: { password: { ...MINTED, overdue: true, expiresAt: '2026-03-01T00:00:00Z' } },
   db2: {
-    spec: { user: 'Report', address: 'mysql://sales' },
+    spec: { user: 'Ledger', address: 'mysql://sales' },
     password: { ...MINTED, at: '2025-01-01T00:00:00Z', by: 'Omar' },
     reason: 'INC-2041',
     applied: ['False', 'Failed'],
@@ -41,11 +41,12 @@ test.each([
 
 test.each([
   ['archive/rev', 'revoked'],
-  ['REPORT', 'db2'],
+  ['LEDGER', 'db2'],
   ['omar', 'db2'],
   ['inc-2041', 'db2'],
   ['li@example', 'revoked'],
   ['overdue', 'db10'],
+  ['not applied', 'db2'],
   ['shop/cart', 'fresh'],
   ['mysql://', 'db2'],
   ['  jane   db1 ', 'db10'],
@@ -68,6 +69,7 @@ test.each([
 
 test('a password of unknown age counts as old, and an account without a password does not', () => {
   expect(select({ filters: ['old'], oldAfterDays: 1 })).toBe('db2 edited')
+  expect(select({ filters: ['old'], oldAfterDays: 1.5 })).toBe('db2 edited')
   expect(select({ filters: ['old'], oldAfterDays: 0 })).toBe('db2 db10 edited')
 })
 

@@ -1,14 +1,17 @@
 import { expect, test } from 'vitest'
+import { findBirth, findMinter, findReason, mayHaveAccess } from '../../../../src/client/password-state.ts'
+import { describeState, describeWorks, findEnd, shortenUser } from '../../../../src/ui/accounts/summary.ts'
 import {
-  describeState,
-  describeWorks,
-  findBirth,
-  findMinter,
-  findReason,
-  mayHaveAccess,
-  shortenUser,
-} from '../../../../src/ui/accounts/summary.ts'
-import { credential, MINTED, OWN, type Parts, PERSON, REVOKED, TEAM } from '../credential.ts'
+  credential,
+  EXPIRED,
+  EXPIRED_AT,
+  MINTED,
+  OWN,
+  type Parts,
+  PERSON,
+  REVOKED,
+  TEAM,
+} from '../credential.ts'
 
 test.each([
   ['Not minted', 'neutral', {}],
@@ -29,7 +32,9 @@ test.each<[string, string, Parts]>([
   ['Per person', 'neutral', TEAM],
   ['Not applied', 'bad', { ...TEAM, applied: ['False', 'Failed'] }],
   ['Works', 'good', { password: MINTED, applied: ['True', 'Applied'] }],
-  ['Pending', 'waiting', { password: MINTED, applied: ['False', 'Pending'] }],
+  ['Pending', 'waiting', { applied: ['False', 'Pending'] }],
+  ['May work', 'waiting', { password: MINTED, applied: ['False', 'Pending'] }],
+  ['May still work', 'waiting', { ...EXPIRED, applied: ['False', 'Pending'] }],
   ['Not applied', 'bad', { password: MINTED, applied: ['False', 'Failed'] }],
   ['Not reported', 'neutral', { password: MINTED, applied: ['Unknown', 'NotReported'] }],
   ['Rejected', 'neutral', { password: REVOKED, applied: ['True', 'Applied'] }],
@@ -44,6 +49,22 @@ test.each<[string, string, Parts]>([
   ['May still work', 'waiting', { password: { ...MINTED, overdue: true }, applied: ['True', 'Applied'] }],
 ])('the password is shown as "%s" (%s) for %j', (label, tone, parts) => {
   expect(describeWorks(credential(parts))).toEqual({ label, tone })
+})
+
+test('an expired password is shown as expired, with its expiry time and not that of the record', () => {
+  expect(describeState(credential(EXPIRED)).label).toBe('Expired')
+  expect(findEnd(credential(EXPIRED))).toBe(EXPIRED_AT)
+})
+
+test('a password that ended at the end date is shown as expired, although its history has no such entry', () => {
+  const password = { ...EXPIRED.password, at: EXPIRED_AT }
+  const ended = credential({ password, history: [{ operation: 'Mint', at: MINTED.at, by: MINTED.by }] })
+  expect([describeState(ended).label, findEnd(ended)]).toEqual(['Expired', EXPIRED_AT])
+})
+
+test('a user that a deleted AccountSet has locked is shown as locked', () => {
+  const { status, ...rest } = credential({ password: MINTED, applied: ['False', 'Pending'] })
+  expect(describeWorks({ ...rest, status: { ...status, lockedAt: MINTED.at } }).label).toBe('Locked')
 })
 
 test('a revoked account has no age, and the user who revoked it is not shown as its minter', () => {

@@ -1,12 +1,14 @@
 import { expect, test } from 'vitest'
 import type { REASONS } from '../../../../src/controllers/logins/status.ts'
 import type { Login, LoginCondition, LoginStatus } from '../../../../src/k8s/crds/login.ts'
-import { describeReadiness } from '../../../../src/ui/delivery/resources.ts'
+import { describeReadiness, describeSchedule, describeUse } from '../../../../src/ui/delivery/resources.ts'
 import { listSteps } from '../../../../src/ui/delivery/steps.ts'
+import { credential, MINTED, REVOKED } from '../credential.ts'
 
 type Reason = keyof typeof REASONS
 
 const OLD = [{ namespace: 'db', name: 'a', id: 'old' }]
+const ACTIVE = { namespace: 'db', name: 'a', id: 'old', revision: 1 }
 const NEW = [{ namespace: 'db', name: 'b', id: 'new' }]
 
 const condition = (type: LoginCondition['type'], isTrue: boolean, reason: string): LoginCondition => ({
@@ -34,23 +36,51 @@ const statesOf = (each: Login) =>
     .join(' ')
 
 test.each<[Reason, Partial<LoginStatus>, string]>([
-  ['WaitingForAccount', {}, 'Mint a new password'],
-  ['WaitingForEngine', { delivering: NEW }, 'Wait for the database to accept it'],
+  ['RotationBlocked', {}, 'Mint a new password'],
+  ['WaitingForEngine', { active: ACTIVE, waitingFor: 'credential/b' }, 'Wait for the database to accept it'],
   ['EngineRefuses', { delivering: NEW, retiring: OLD }, 'Wait for the database to accept it'],
-  ['SecretUnusable', {}, 'Update the application’s Secret'],
+  ['SecretUnusable', { delivering: NEW }, 'Update the application’s Secret'],
   ['WaitingForPods', { retiring: OLD }, 'Wait for the application to switch'],
   ['Overlapping', { retiring: OLD }, 'Wait for the application to switch'],
   ['CallFailed', { retiring: OLD }, 'Wait for the application to switch'],
   ['WaitingForSessions', { retiring: OLD }, 'Wait for old sessions to close'],
-  ['WaitingForEngine', { retiring: OLD }, 'Revoke the old password'],
+  ['WaitingForEngine', { retiring: OLD, waitingFor: 'credential/a' }, 'Revoke the old password'],
 ])('with the reason %s and %j, the current step is "%s"', (reason, status, title) => {
   const current = listSteps(login(reason, status)).filter(({ state }) => state === 'current')
   expect(current).toMatchObject([{ title }])
 })
 
 test('the steps before the current one are done, and the others are ahead', () => {
-  expect(statesOf(login('SecretUnusable'))).toBe('done done current ahead ahead')
-  expect(statesOf(login('Delivered'))).toBe('done done done done done')
+  expect(statesOf(login('SecretUnusable', { delivering: NEW }))).toBe('done done current ahead ahead')
+})
+
+test.each<[Reason, Partial<LoginStatus>]>([
+  ['Delivered', {}],
+  ['Invalid', {}],
+  ['Revoked', {}],
+  ['WaitingForAccount', {}],
+  ['CallFailed', {}],
+  ['EngineRefuses', { active: ACTIVE, waitingFor: 'credential/a' }],
+])('with the reason %s and %j, no rotation is in progress', (reason, status) => {
+  expect(listSteps(login(reason, status))).toEqual([])
+})
+
+test('a revoked account is not shown as in use, even before the Login reports that', () => {
+  const uses = [
+    describeUse(login('Delivered'), credential({ password: MINTED })),
+    describeUse(login('Delivered'), credential({ password: REVOKED })),
+    describeUse(login('Revoked'), undefined),
+  ]
+  expect(uses.map(({ label }) => label)).toEqual(['In use', 'Revoked', 'Revoked'])
+})
+
+test('a schedule is shown with its time zone', () => {
+  const scheduled = (rotation: object) => {
+    const { spec, ...rest } = login('Delivered')
+    return describeSchedule({ ...rest, spec: { ...spec, rotation: { schedule: '@daily', ...rotation } } })
+  }
+  expect(scheduled({})).toBe('@daily (UTC)')
+  expect(scheduled({ timeZone: 'Asia/Tokyo', suspend: true })).toBe('@daily (Asia/Tokyo, suspended)')
 })
 
 test('a Login with one account has no revocation step, unless it retires an account that it no longer names', () => {

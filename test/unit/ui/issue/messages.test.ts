@@ -3,7 +3,11 @@ import { describeLoss, titleAfter, titleBefore } from '../../../../src/ui/issue/
 import { credential, MINTED, NOW, OWN, PERSON, REVOKED } from '../credential.ts'
 
 function wordsOfRevoke(shown: ReturnType<typeof credential>): readonly string[] {
-  return [titleBefore('revoke', shown), describeLoss('revoke', shown, NOW), titleAfter('revoke', shown)]
+  return [
+    titleBefore('revoke', shown),
+    describeLoss('revoke', shown, NOW),
+    titleAfter('revoke', shown, 'applied'),
+  ]
 }
 
 const LOSS =
@@ -24,6 +28,13 @@ test("revoking a member's account does not describe it as the caller's", () => {
     'Revoked the password for orders.analysts.jane-5d1c09e7',
   ])
 })
+
+test.each(['waiting', 'partial', 'unconfirmed', 'ineffective', 'superseded'] as const)(
+  'the heading does not say "Revoked" while the revocation is %s',
+  (stage) => {
+    expect(titleAfter('revoke', credential(), stage)).not.toContain('Revoked')
+  },
+)
 
 test.each([
   ['bcrypt', 'True', 'no known valid password'],

@@ -1,16 +1,20 @@
 import { expect, test } from 'vitest'
+import type { Credential, Failure } from '../../../../src/client/client.ts'
 import { describeWorks } from '../../../../src/ui/accounts/summary.ts'
 import { describeProgress } from '../../../../src/ui/issue/progress.ts'
-import { credential, MINTED, type Parts } from '../credential.ts'
+import { credential, EXPIRED, MINTED, type Parts } from '../credential.ts'
 
 const WORKS = ['True', 'Applied'] as const
 const shown = credential({ password: MINTED, applied: WORKS })
 const OURS = { ...MINTED, id: 'second', at: '2026-03-01T12:00:00Z' }
-const mint = { verb: 'mint', shown, issued: { id: OURS.id, issuedAt: OURS.at } } as const
+const revoke = { verb: 'revoke', shown, issued: { username: 'web', id: OURS.id, issuedAt: OURS.at } } as const
+const mint = { verb: 'mint', shown, issued: { ...revoke.issued, password: 'new' } } as const
+const progressOf = (change: Parameters<typeof describeProgress>[0], value: Credential | undefined) =>
+  describeProgress(change, { value })
 const later = (parts: Parts) => credential({ metadata: { resourceVersion: '2' }, password: OURS, ...parts })
 
 test('the status indicator does not turn green for the old password', () => {
-  expect(describeProgress(mint, shown)).toEqual({ tone: 'waiting', label: 'Waiting for the database' })
+  expect(progressOf(mint, shown)).toMatchObject({ tone: 'waiting', label: 'Waiting for the database' })
 })
 
 test.each<[string, string, Parts]>([
@@ -20,8 +24,9 @@ test.each<[string, string, Parts]>([
   ['neutral', 'Stored, but the engine does not report its status', { applied: ['Unknown', 'NotReported'] }],
   ['neutral', 'Stored, but the engine does not report its status', {}],
   ['bad', 'The password has expired', { applied: WORKS, password: { ...OURS, overdue: true } }],
+  ['bad', 'The password has expired', { applied: WORKS, ...EXPIRED }],
 ])('after minting, the status indicator is %s and shows "%s"', (tone, label, parts) => {
-  expect(describeProgress(mint, later(parts))).toMatchObject({ tone, label })
+  expect(progressOf(mint, later(parts))).toMatchObject({ tone, label })
 })
 
 test.each([
@@ -29,12 +34,13 @@ test.each([
   ['a revocation', { ...OURS, origin: 'Revoked', id: 'third', by: 'omar' }, 'Revoked afterward', 'by omar'],
   ['a change from outside', { origin: 'Migrated' }, 'Replaced afterward', undefined],
 ])('after %s, the status indicator does not turn green', (_, password, label, detail) => {
-  expect(describeProgress(mint, later({ password, applied: WORKS }))).toEqual({ tone: 'bad', label, detail })
+  expect(progressOf(mint, later({ password, applied: WORKS }))).toMatchObject({ tone: 'bad', label, detail })
 })
 
 test('an applied revocation reports that the old password is rejected', () => {
   const revoked = later({ password: { ...OURS, origin: 'Revoked' }, applied: WORKS })
-  expect(describeProgress({ ...mint, verb: 'revoke' }, revoked)).toEqual({
+  expect(progressOf(revoke, revoked)).toEqual({
+    stage: 'applied',
     tone: 'good',
     label: 'The old password is rejected',
     detail: 'why',
@@ -47,7 +53,7 @@ test('a revocation beside an unlisted replica is not shown as a success', () => 
     applied: ['True', 'UnlistedReplicas'],
   })
   const current = { ...revoked, status: { ...status, hasUnlistedReplicas: true } } as const
-  expect(describeProgress({ ...mint, verb: 'revoke' }, current)).toMatchObject({
+  expect(progressOf(revoke, current)).toMatchObject({
     tone: 'waiting',
     label: 'Revoked on the primary, but sessions may survive on a replica',
   })
@@ -55,7 +61,7 @@ test('a revocation beside an unlisted replica is not shown as a success', () => 
 })
 
 test('an account that can no longer be read is not awaited', () => {
-  expect(describeProgress(mint, undefined).tone).toBe('neutral')
+  expect(progressOf(mint, undefined).tone).toBe('neutral')
 })
 
 test.each(['mint', 'revoke'] as const)(
@@ -63,10 +69,10 @@ test.each(['mint', 'revoke'] as const)(
   (verb) => {
     const change = { verb, shown, issued: { ...mint.issued, applied: false } }
     for (const current of [shown, later({ applied: WORKS }), undefined])
-      expect(describeProgress(change, current)).toEqual({
+      expect(progressOf(change, current)).toEqual({
         tone: 'bad',
         label: 'Stored, but it has no effect',
-        isIneffective: true,
+        stage: 'ineffective',
       })
   },
 )
@@ -75,20 +81,38 @@ const REVOKED = { ...OURS, origin: 'Revoked' }
 
 test('an obstacle to a revocation is shown at once, and until the revocation is applied', () => {
   const conditions = [{ type: 'Applied', status: 'False', reason: 'Pending', message: 'down' }] as const
-  const change = { verb: 'revoke', shown, issued: { ...mint.issued, conditions } } as const
+  const change = { verb: 'revoke', shown, issued: { ...revoke.issued, conditions } } as const
   for (const current of [shown, later({ password: REVOKED, applied: ['False', 'Pending'] })])
-    expect(describeProgress(change, current)).toMatchObject({
+    expect(progressOf(change, current)).toMatchObject({
       label: expect.stringContaining('still works'),
-      isIneffective: true,
+      stage: 'ineffective',
     })
-  expect(describeProgress(change, later({ password: REVOKED, applied: WORKS })).tone).toBe('good')
+  expect(progressOf(change, later({ password: REVOKED, applied: WORKS })).tone).toBe('good')
 })
 
 test('a revocation that leaves the sessions open does not turn green', () => {
   const { status, ...rest } = later({ password: REVOKED, applied: WORKS })
   const current = { ...rest, status: { ...status, keepsSessions: true } } as const
-  expect(describeProgress({ ...mint, verb: 'revoke' }, current)).toMatchObject({
+  expect(progressOf(revoke, current)).toMatchObject({
     tone: 'waiting',
     label: expect.stringContaining('open sessions stay'),
   })
+})
+
+test('a revocation waits while a session does not end', () => {
+  const ending = later({ password: REVOKED, applied: ['False', 'Pending'] })
+  expect(progressOf(revoke, ending).stage).toBe('waiting')
+})
+
+test('a slot that the next job has taken counts as revoked, and any other account as replaced', () => {
+  const taken = later({ password: { ...OURS, id: 'third' }, applied: WORKS })
+  expect(progressOf({ ...revoke, issued: { ...revoke.issued, slot: 1 } }, taken).stage).toBe('applied')
+  expect(progressOf(revoke, taken).stage).toBe('superseded')
+})
+
+test('the deletion of a removed account confirms its revocation', () => {
+  const failure = { kind: 'status', code: 404 } as Failure
+  const removed = { ...revoke, issued: { ...revoke.issued, isRemoved: true } } as const
+  expect(describeProgress(removed, { failure }).stage).toBe('applied')
+  expect(describeProgress(revoke, { failure }).stage).toBe('unconfirmed')
 })

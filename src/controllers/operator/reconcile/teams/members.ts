@@ -1,6 +1,9 @@
 /** The team members of one AccountSet, and the last known database state of each. */
+import { parseDuration, parseTimestamp } from '../../../../core/text.ts'
+import { MAX_TTL } from '../../../../credentials/secret/expiry-time.ts'
 import type { UserResult } from '../../../../databases/results.ts'
 import type { AccountSet, TeamStatus } from '../../../../k8s/crds/account-set.ts'
+import { indexExpired } from '../../../../k8s/crds/expired-versions.ts'
 import type { AccountSecret } from '../../kubernetes/account-secret.ts'
 import { haveSameUser, type Person, readPersonIn } from './person.ts'
 import { isTeamSecret } from './team-secret.ts'
@@ -8,8 +11,18 @@ import { isTeamSecret } from './team-secret.ts'
 /** The result of the last attempt to apply a member's Secret to the database. */
 export type MemberResult = Pick<
   UserResult,
-  'state' | 'message' | 'warnings' | 'uncheckedReplicas' | 'hasStalePassword' | 'awaitsInspection'
->
+  | 'state'
+  | 'message'
+  | 'warnings'
+  | 'uncheckedReplicas'
+  | 'hasStalePassword'
+  | 'isEndedByDeletion'
+  | 'awaitsInspection'
+  | 'expiredAt'
+> & {
+  /** The member is applied according to the status, but this process has not checked them. */
+  readonly isReported?: true
+}
 
 /** A team member and the scheduler's state for them. */
 export interface ScheduledMember extends Person {
@@ -22,6 +35,8 @@ export interface ScheduledMember extends Person {
   round?: number | undefined
   /** Whether the user was found without a Secret although none was deleted since the last search, as after a restore. */
   readonly hasReturned?: boolean
+  /** Whether a revocation has been applied since the member's last mint. Unlike `lastResult`, it outlasts a failed check. */
+  wasRevoked?: boolean
   retry?: { readonly count: number; readonly at: number } | undefined
 }
 
@@ -49,9 +64,12 @@ export function createMembers() {
     for (const secret of secrets) {
       const { credential, version } = secret
       const known = before.get(credential)
+      if (known) known.wasRevoked = hasAppliedRevocation(known)
       if (known?.version === version) withSecret.set(credential, known)
-      else if (!isTeamSecret(secret))
-        withSecret.set(credential, { ...readPersonIn(set, secret), ...readReport(version) })
+      else if (!isTeamSecret(secret)) {
+        const wasRevoked = known?.wasRevoked === true && !isMintedSince(known, secret)
+        withSecret.set(credential, { ...readPersonIn(set, secret), ...readReport(version), wasRevoked })
+      }
     }
     for (const [username, person] of lost) if (hasSecret(person)) lost.delete(username)
     return { hasLostSecret: [...before.values()].some((known) => known.user && !hasSecret(known)) }
@@ -75,18 +93,30 @@ export function createMembers() {
   }
 }
 
+const hasAppliedRevocation = ({ wasRevoked, secret, lastResult }: ScheduledMember): boolean =>
+  secret?.password.is === 'revoked' && (wasRevoked || lastResult?.state === 'Applied')
+
+const isMintedSince = (known: ScheduledMember, { mintedIds }: AccountSecret): boolean =>
+  mintedIds.some((id) => !known.secret?.mintedIds.includes(id))
+
 /**
- * The result of a member who is applied according to the status, but whom this process has not checked. Compared by
- * identity.
+ * Whether a revoked member may be left without a user. If the revocation has never been applied, the user may be missing only
+ * because the revocation has overtaken the first password. It is then created, so that its marker keeps a restore from
+ * bringing that password back, unless the password has expired anyway.
  */
-const REPORTED: MemberResult = { state: 'Applied' }
+export function mayStayDropped(member: ScheduledMember, now: number): boolean {
+  const { secret } = member
+  if (secret?.password.is !== 'revoked') return false
+  const revokedAt = parseTimestamp(secret.endsAt ?? '') ?? now
+  return hasAppliedRevocation(member) || revokedAt + parseDuration(secret.annotations[MAX_TTL] ?? '') < now
+}
 
 /**
  * Whether the member's warnings are unknown: the result comes only from the status, or predates the preparation's first
  * report on the access levels (`awaitsInspection`).
  */
 export const hasUnknownWarnings = ({ lastResult }: ScheduledMember): boolean =>
-  lastResult === REPORTED || lastResult?.awaitsInspection === true
+  lastResult?.isReported === true || lastResult?.awaitsInspection === true
 
 /**
  * Returns the Secret versions that a team's row reports as applied. Versions with an unchecked replica are left out, so
@@ -101,13 +131,17 @@ function listSettledVersions({
 }
 
 /**
- * Returns a function that gives a Secret version the result `REPORTED` if the status lists it as applied. A member
+ * Returns a function that gives a Secret version a result with `isReported` if the status lists it as applied. A member
  * without a result is urgent, so after a restart every member would otherwise be.
  */
 function reportsIn({ status }: AccountSet): (version: string) => Pick<ScheduledMember, 'lastResult'> {
   let applied: ReadonlySet<string> | undefined
+  let expired: ReadonlyMap<string, string> | undefined
   return (version) => {
     applied ??= new Set(status?.teams?.flatMap(listSettledVersions))
-    return applied.has(version) ? { lastResult: REPORTED } : {}
+    if (!applied.has(version)) return {}
+    expired ??= indexExpired(status)
+    const expiredAt = expired.get(version)
+    return { lastResult: { state: 'Applied', isReported: true, ...(expiredAt && { expiredAt }) } }
   }
 }

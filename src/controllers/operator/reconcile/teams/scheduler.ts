@@ -7,6 +7,8 @@
  */
 
 import { backOff } from '../../../../core/back-off.ts'
+import { endDateOf } from '../../../../credentials/secret/end-date.ts'
+import { hasPassed } from '../../../../credentials/secret/expiry-time.ts'
 import type { AccountSet } from '../../../../k8s/crds/account-set.ts'
 import type { AccountSecret } from '../../kubernetes/account-secret.ts'
 import { createMembers, type MemberResult, type ScheduledMember } from './members.ts'
@@ -39,13 +41,23 @@ export function createScheduler(resyncMs: number) {
   const members = createMembers()
   const search = createSearchSchedule()
   const deferral = createDeferral()
+  const expireMembers = trackEndDates()
   let round: Round = { number: 0, endsAt: 0 }
 
-  /** Updates the round and the members at the start of a reconciliation. `secrets` are all the Secrets with a team label. */
-  function beginReconcile(set: AccountSet, secrets: readonly AccountSecret[], now: number): void {
+  /**
+   * Updates the round and the members at the start of a reconciliation. `secrets` are all the Secrets with a team label.
+   * `clusterNow` is by the API server's clock.
+   */
+  function beginReconcile(
+    set: AccountSet,
+    secrets: readonly AccountSecret[],
+    now: number,
+    clusterNow = now,
+  ): void {
     startRoundIfDue(set, now)
     const { hasLostSecret } = members.update(set, secrets)
     if (hasLostSecret) search.onSecretLost(now)
+    expireMembers(set, members.all(), clusterNow)
     deferral.update(members.all().some(isAwaited), now)
   }
 
@@ -119,6 +131,22 @@ export function createScheduler(resyncMs: number) {
       deferral.isActive() ? [] : findDue(set, round, members.all(), now),
     /** The delay until a reconciliation has something to do. */
     nextDelay: (now: number): number => Math.max(nextWorkAt(now) - now, PAUSE_MS),
+  }
+}
+
+/** Returns a function that makes the members of a team urgent, once, when its end date has passed. */
+function trackEndDates() {
+  let ended: readonly string[] = []
+  return ({ spec: { teams = [] } }: AccountSet, members: readonly ScheduledMember[], now: number): void => {
+    const before = ended
+    ended = teams.filter((team) => hasPassed(endDateOf(team), now)).map(({ name }) => name)
+    const due = ended.filter((name) => !before.includes(name))
+    for (const member of members) {
+      const isLive = member.secret?.password.is === 'live' && !member.lastResult?.expiredAt
+      if (!isLive || !due.includes(member.team)) continue
+      delete member.lastResult
+      member.round = undefined
+    }
   }
 }
 

@@ -32,14 +32,18 @@ export function statusOfListed(
     message,
     warnings = [],
     missingRights,
+    bypasses,
     keepsSessions,
   } = 'reason' in found ? withoutServer(set, team, found) : awaitPeople(set, team, found, members)
   const ofPeople = members.some(hasUnknownWarnings)
     ? findLastWarningOfPeople(set, team)
     : warnOfPeople(members)
   const allWarnings = [...new Set([...warnings, ...ofPeople])]
-  const applied = members.filter(({ lastResult }) => lastResult?.state === 'Applied')
+  const applied = members.filter(
+    ({ lastResult }) => lastResult?.state === 'Applied' && !lastResult.hasStalePassword,
+  )
   const stale = members.filter(({ lastResult }) => lastResult?.hasStalePassword)
+  const ended = stale.filter(({ lastResult }) => lastResult?.isEndedByDeletion)
   const row: TeamStatus = {
     name: spec.name,
     credential,
@@ -47,11 +51,14 @@ export function statusOfListed(
     ...(problem ?? { state, ...(message && { message }) }),
     ...(allWarnings.length > 0 && { warnings: allWarnings }),
     ...(missingRights && { missingRights }),
+    ...(bypasses && { bypasses }),
     ...(keepsSessions && { keepsSessions }),
     ...describePeople(members, 'reason' in found ? found : undefined),
     ...(applied.length > 0 && { appliedVersions: listVersions(applied) }),
     ...(stale.length > 0 && { staleVersions: listVersions(stale) }),
+    ...(ended.length > 0 && { endedByDeletionVersions: listVersions(ended) }),
     ...listUnchecked(members),
+    ...listExpired(members),
   }
   const last = set.status?.teams?.find(({ name }) => name === spec.name)
   return 'awaitsInspection' in found ? withLastFindings(set, row, last) : row
@@ -68,6 +75,12 @@ function listUnchecked(
   if (unchecked.length === 0) return {}
   const replicas = new Set(unchecked.flatMap(({ lastResult }) => lastResult?.uncheckedReplicas ?? []))
   return { uncheckedReplicas: [...replicas].sort(), uncheckedVersions: listVersions(unchecked) }
+}
+
+function listExpired(members: readonly ScheduledMember[]): Pick<TeamStatus, 'expired'> {
+  const byTime = Map.groupBy(members, ({ lastResult }) => lastResult?.expiredAt)
+  const expired = [...byTime].flatMap(([at, group]) => (at ? { at, versions: listVersions(group) } : []))
+  return expired.length > 0 ? { expired: expired.sort((a, b) => a.at.localeCompare(b.at)) } : {}
 }
 
 /**

@@ -1,8 +1,11 @@
 /** The team Secret, which tells the mint service that the team exists and how to mint passwords for its members. */
 
 import { TEAM_LABEL } from '../../../../core/labels.ts'
+import { withoutDays } from '../../../../core/text.ts'
 import { SECRET_SUFFIX } from '../../../../credentials/naming.ts'
+import { endDateOf, NOT_AFTER } from '../../../../credentials/secret/end-date.ts'
 import { MAX_TTL } from '../../../../credentials/secret/expiry-time.ts'
+import { LOCKED_AT } from '../../../../credentials/secret/locked-at.ts'
 import { FORMAT } from '../../../../credentials/secret/ownership.ts'
 import { REQUIRE_REASON } from '../../../../credentials/secret/reason.ts'
 import { teamCredential } from '../../../../credentials/team/names.ts'
@@ -57,7 +60,9 @@ const declareTeam = (set: AccountSet, team: TeamSpec, forClients: ForClients): D
     [FORMAT]: undefined,
     [TEAM_FORMAT]: SERVERS[set.spec.server.engine].format,
     [TEAM_OWNER]: ownerOf(set),
-    [MAX_TTL]: team.maxTTL,
+    [LOCKED_AT]: undefined,
+    [MAX_TTL]: withoutDays(team.maxTTL),
+    [NOT_AFTER]: endDateOf(team),
     [REQUIRE_REASON]: team.requireReason ? 'true' : undefined,
     ...declareForClients(set, forClients),
   },

@@ -24,9 +24,9 @@ import { ownerOf, privilegesOf } from '../desired-state.ts'
 import { listRemovedTeams } from '../removed-users.ts'
 import { type Revoking, toRevokingPerson } from '../renamed.ts'
 import { announce } from '../report.ts'
-import type { OperatorServices } from '../services.ts'
+import { clusterNow, type OperatorServices } from '../services.ts'
 import type { Answer, Problem } from '../status.ts'
-import type { MemberResult, ScheduledMember } from './members.ts'
+import { type MemberResult, mayStayDropped, type ScheduledMember } from './members.ts'
 import { isLeaving, type Person, personOfUser, rereadPerson, toDesiredPerson } from './person.ts'
 import type { Scheduler } from './scheduler.ts'
 import { findApplied, statusOfListed, statusOfRemoved } from './status.ts'
@@ -115,13 +115,13 @@ export async function beginTeams(
     teams.push(await writeTeamSecret(cluster, set, team))
 
   const now = services.now()
-  scheduler.beginReconcile(set, teamSecrets, now)
+  scheduler.beginReconcile(set, teamSecrets, now, clusterNow(services))
   if (scheduler.isSearchDue(now) && 'database' in server)
     scheduler.recordSearch(await findLost(context, server.database), now)
   const awaited = scheduler.findAwaited()
   const turns = [...awaited, ...scheduler.findDue(set, now)].map((member) => ({
     member,
-    desired: withAppliedVersion(set, member, toDesiredPerson(cluster, set, member, now)),
+    desired: withPastResults(set, member, toDesiredPerson(cluster, set, member, now), now),
     isLeaving: isLeaving(set, member, now),
   }))
   let usernames: ReadonlySet<string> | undefined
@@ -151,14 +151,24 @@ export async function beginTeams(
 /**
  * Sets `appliedVersion` if the member's user is known to have been in sync, so that a write to it counts as a repair. For
  * a member who is being removed, that is so only if their user has come back (`hasReturned`), as after a restore.
+ * Also sets `mayStayDropped`.
  */
-function withAppliedVersion(set: AccountSet, member: ScheduledMember, desired: DesiredUser | undefined) {
+function withPastResults(
+  set: AccountSet,
+  member: ScheduledMember,
+  desired: DesiredUser | undefined,
+  now: number,
+): DesiredUser | undefined {
   if (desired === undefined) return undefined
   const spec = set.spec.teams?.find(({ name }) => name === member.team)
   // The status lists a person as applied even before they have been checked against a changed team.
   const isApplied = member.lastResult?.state === 'Applied' && spec !== undefined && findApplied(set, { spec })
   const wasInSync = desired.isRemoved ? member.hasReturned : isApplied
-  return wasInSync ? { ...desired, appliedVersion: member.version } : desired
+  return {
+    ...desired,
+    ...(wasInSync && { appliedVersion: member.version }),
+    ...(mayStayDropped(member, now) && { mayStayDropped: true }),
+  }
 }
 
 /** Maps each team whose Secret this reconciliation has tried to delete to the reason why it still exists, or to undefined. */
@@ -291,8 +301,10 @@ function toMemberResult(
     state,
     ...(message && { message }),
     warnings: own,
+    ...(result.expiredAt && { expiredAt: result.expiredAt }),
     ...(uncheckedReplicas && { uncheckedReplicas }),
     ...(hasStalePassword && { hasStalePassword }),
+    ...(result.isEndedByDeletion && { isEndedByDeletion: true }),
     ...(awaitsInspection && { awaitsInspection }),
   }
 }

@@ -33,6 +33,7 @@ async function restartOperator() {
   const found: LevelReport = {
     warnings: [WARNING],
     missingRights: ['It cannot read t.'],
+    bypasses: ['View'],
     warningsOfUsers: new Map([[jane.username, 'The user owns a table.']]),
   }
   const finishInspection = (report: LevelReport) => inspection.resolve({ read: report, write: report })
@@ -71,10 +72,11 @@ test('the warnings disappear once the first inspection has not found them', asyn
   const { world, finishInspection, resync } = await restartOperator()
   await resync()
   expect(world.user('app')).toMatchObject({ warnings: [WARNING], missingRights: 'It cannot read t.' })
+  expect([world.user('app')?.bypasses, world.team()?.bypasses]).toEqual([['View'], ['View']])
   finishInspection({ warnings: [] })
   await new Promise(setImmediate)
   await resync()
-  expect(JSON.stringify(world.set().status)).not.toMatch(/warning|missingRights|awaitsInspection/i)
+  expect(JSON.stringify(world.set().status)).not.toMatch(/warning|missingRights|bypasses|awaitsInspection/i)
 })
 
 test('the warnings about an earlier spec are not kept', async () => {

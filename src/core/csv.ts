@@ -1,5 +1,5 @@
 /** Writes CSV that a spreadsheet treats as text, regardless of the cell contents. */
-import { visible } from '../core/text.ts'
+import { visible } from './text.ts'
 
 /** The first character of the file. Without it, Excel does not read the file as UTF-8. */
 const BYTE_ORDER_MARK = '\ufeff'

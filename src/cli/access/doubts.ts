@@ -1,0 +1,143 @@
+/** Finds what the report cannot vouch for, although every read has succeeded, and what else a reviewer should fix. */
+import { findApplied } from '../../client/applied.ts'
+import type { Credential } from '../../client/client.ts'
+import { type Finding, finding } from '../../core/finding.ts'
+import { shortList } from '../../core/lists.ts'
+import { nameBlock } from '../../credentials/team/block.ts'
+import type { AccountSet } from '../../k8s/crds/account-set.ts'
+import { fullName } from '../../k8s/crds/login.ts'
+import { listEntries } from './entries.ts'
+import type { Inventory } from './inventory.ts'
+import type { ListedBlock, Password } from './report.ts'
+
+const ASK_DOCTOR = 'run "mintonce doctor"'
+
+/** Finds the accounts that exist according to an AccountSet or a Login, but that the mint service has not listed. */
+export function findUnlisted(inventory: Inventory, scope: string | undefined): readonly Finding[] {
+  const { credentials, sets, logins, hasAllAccounts, isServed } = inventory
+  if (!hasAllAccounts) return []
+  const used = [...sets.map(({ metadata }) => metadata), ...logins.flatMap(({ accounts }) => accounts)]
+  const namespaces = new Set(scope ? [scope] : used.map(({ namespace }) => namespace))
+  const listed = new Map(credentials.map((each) => [fullName(each.metadata), each]))
+  const members = Map.groupBy(
+    credentials.filter(({ spec }) => spec.person !== undefined),
+    ({ metadata, spec }) => `${metadata.namespace}/${spec.team}`,
+  )
+  const isMissing = (name: string): boolean => {
+    const status = listed.get(name)?.status
+    return (
+      !status || status.mayHaveLostMembers || (status.reportedMembers ?? 0) > (members.get(name)?.length ?? 0)
+    )
+  }
+  const unserved = [...namespaces]
+    .filter((namespace) => !isServed(namespace))
+    .map((namespace) =>
+      finding(
+        'NamespaceNotServed',
+        `the mint service cannot list the Credentials in namespace ${namespace}`,
+        'see docs/installation/restricting-namespaces.md',
+      ),
+    )
+  const incomplete = sets.flatMap(({ metadata: { namespace, name }, status }) => {
+    const missing = [...(status?.users ?? []), ...(status?.teams ?? [])]
+      .filter(({ credential, secretVersion }) => secretVersion && isMissing(`${namespace}/${credential}`))
+      .map(({ credential }) => credential)
+    if (missing.length === 0 || !isServed(namespace)) return []
+    const message = `AccountSet ${namespace}/${name} has users in ${shortList(missing)} whose Secret is missing, and whose password may still work`
+    return finding('CredentialMissing', message, `if this lasts, ${ASK_DOCTOR}`)
+  })
+  return [...unserved, ...incomplete]
+}
+
+export const findUnsearched = (sets: readonly AccountSet[]): readonly Finding[] =>
+  sets
+    .filter(({ status }) => !status?.otherUsers)
+    .map(({ metadata }) =>
+      finding(
+        'StatusMissing',
+        `AccountSet ${fullName(metadata)} has not reported who else can log in`,
+        ASK_DOCTOR,
+      ),
+    )
+
+/**
+ * Checks without reading a Secret that `--server` and the kubeconfig name the same cluster. An applied Credential has the
+ * resourceVersion that its AccountSet reports. The result is undefined if there is nothing to compare.
+ */
+export function isSameCluster({ credentials, sets }: Inventory): boolean | undefined {
+  const reported = new Set(
+    sets.flatMap(({ metadata, status }) =>
+      [...(status?.users ?? []), ...(status?.teams ?? [])].map(
+        ({ credential, secretVersion }) => `${metadata.namespace}/${credential} ${secretVersion}`,
+      ),
+    ),
+  )
+  if (credentials.some(({ metadata }) => reported.has(`${fullName(metadata)} ${metadata.resourceVersion}`)))
+    return true
+  const isReported = (each: Credential) =>
+    each.spec.accountSet && each.status.password.origin === 'Minted' && findApplied(each)?.status === 'True'
+  return credentials.some(isReported) ? false : undefined
+}
+
+export const warnOfUnready = (sets: readonly AccountSet[]): readonly Finding[] =>
+  sets.flatMap(({ metadata, status }) => {
+    const ready = status?.conditions?.find(({ type }) => type === 'Ready')
+    if (ready?.status !== 'False') return []
+    const message = `AccountSet ${fullName(metadata)} is not ready (${ready.reason}), and its list of other users may be out of date`
+    return finding('NotReady', message, ASK_DOCTOR)
+  })
+
+/** Warns about the passwords that a deleted AccountSet has left. Nothing can revoke or expire them. */
+export function warnOfDeletedSets(
+  { credentials, sets, hasAllAccounts }: Inventory,
+  passwords: readonly Password[],
+): readonly Finding[] {
+  const existing = new Set(sets.map(({ metadata }) => fullName(metadata)))
+  const listed = new Set(passwords.map(({ namespace, credential }) => `${namespace}/${credential}`))
+  const bySet = Map.groupBy(
+    credentials.filter(
+      ({ metadata, spec }) => hasAllAccounts && spec.accountSet && listed.has(fullName(metadata)),
+    ),
+    ({ metadata, spec }) => `${metadata.namespace}/${spec.accountSet}`,
+  )
+  return [...bySet]
+    .filter(([set]) => !existing.has(set))
+    .map(([set, left]) => {
+      const names = shortList(left.map(({ metadata }) => metadata.name))
+      const message = `AccountSet ${set} does not exist, and nothing can revoke the passwords of ${names}`
+      return finding('AccountSetMissing', message, ASK_DOCTOR)
+    })
+}
+
+/** Warns about roles that name a Credential that does not exist. They would apply to a new one with that name. */
+export function warnOfUnknownNames(
+  { credentials, sets, roles, hasAllAccounts, isServed }: Inventory,
+  scope: string | undefined,
+): readonly Finding[] {
+  if (!hasAllAccounts) return []
+  const accounts = [...listEntries(sets), ...credentials.map(({ metadata }) => metadata)]
+  const known = new Set(accounts.flatMap((account) => [fullName(account), account.name]))
+  return roles.flatMap(({ namespace, name: role, credentials: named }) => {
+    // A ClusterRole can name an account of any namespace.
+    if ((scope && namespace !== scope) || (namespace && !isServed(namespace))) return []
+    const unknown = named.filter((name) => !known.has(namespace ? fullName({ namespace, name }) : name))
+    if (unknown.length === 0) return []
+    const subject = `${role}${namespace ? ` in ${namespace}` : ''}`
+    const message = `${subject} names a team or an account that does not exist (${shortList(unknown)})`
+    return {
+      ...finding('UnknownAccount', message, 'remove the name, or it will apply to a new one'),
+      subject,
+    }
+  })
+}
+
+/** Only the name of a ConfigMap has an effect, and it is derived from the person. */
+export const isEffective = ({ person, configMap }: ListedBlock): boolean =>
+  person === undefined || nameBlock(person) === configMap
+
+export const warnOfIneffective = ({ namespace, configMap, person }: ListedBlock): Finding =>
+  finding(
+    'IneffectiveBlock',
+    `ConfigMap ${namespace}/${configMap} does not block ${person}, because its name is not derived from that username`,
+    'run "kubectl revoke --person USER --block"',
+  )

@@ -1,0 +1,61 @@
+/** Reads what the AccountSets declare and report: the access and end date of each entry and team, and the other users. */
+import type { Credential } from '../../client/client.ts'
+import { type AccountSet, listCredentials, type PrivilegeSpec } from '../../k8s/crds/account-set.ts'
+import { fullName, type Name } from '../../k8s/crds/login.ts'
+import { countUnnamed, listOtherUsers } from '../../k8s/crds/other-users.ts'
+import { age } from '../shared/cluster/reader.ts'
+import type { EndDate, OtherUser } from './report.ts'
+
+/** A Credential that an AccountSet declares. */
+export interface Entry extends Name {
+  readonly kind: EndDate['kind']
+  readonly spec: PrivilegeSpec & { readonly notAfter?: string }
+}
+
+export const listEntries = (sets: readonly AccountSet[]): readonly Entry[] =>
+  sets.flatMap(({ metadata: { namespace, name: set }, spec: { accounts = [], teams = [] } }) => [
+    ...accounts.flatMap((spec) =>
+      listCredentials(set, spec).map(
+        ({ credential }): Entry => ({ namespace, name: credential, kind: 'Account', spec }),
+      ),
+    ),
+    ...teams.map((spec): Entry => ({ namespace, name: `${set}.${spec.name}`, kind: 'Team', spec })),
+  ])
+
+/** The name under which a Credential is declared and minted, which for a member is that of the team. */
+export const entryOf = ({ metadata, spec }: Credential): Name => ({
+  namespace: metadata.namespace,
+  name: spec.team ?? metadata.name,
+})
+
+export const indexEntries = (entries: readonly Entry[]): ReadonlyMap<string, Entry> =>
+  new Map(entries.map((entry) => [fullName(entry), entry]))
+
+export function describeAccess({
+  access,
+  role,
+  memberOf = [],
+  privileges = [],
+}: PrivilegeSpec): string | undefined {
+  const roles = [...(role ? [role] : []), ...memberOf].map((name) => `role ${name}`)
+  return [...(access ? [access] : []), ...roles, ...privileges].join(', ') || undefined
+}
+
+export const listEndDates = (entries: readonly Entry[]): readonly EndDate[] =>
+  entries.flatMap(({ namespace, name, kind, spec: { notAfter } }) =>
+    notAfter ? { namespace, name, kind, notAfter, hasPassed: age(notAfter) >= 0 } : [],
+  )
+
+export function listOthers(set: AccountSet): readonly OtherUser[] {
+  const server = { namespace: set.metadata.namespace, accountSet: set.metadata.name }
+  const count = countUnnamed(set)
+  return [
+    ...(set.status?.strayUsers ?? []).map(
+      ({ username, message }): OtherUser => ({ ...server, kind: 'Stray', username, message }),
+    ),
+    ...listOtherUsers(set).map(
+      ({ name, remark }): OtherUser => ({ ...server, kind: 'Unmanaged', username: name, message: remark }),
+    ),
+    ...(count > 0 ? [{ ...server, kind: 'Unnamed', count } as const] : []),
+  ]
+}

@@ -1,0 +1,103 @@
+/** Writes every row of a report as JSON or CSV. */
+import { formatCsv } from '../../core/csv.ts'
+import { type Finding, toSentence } from '../../core/finding.ts'
+import { countOf } from '../../core/text.ts'
+import type { Grant, Report } from './report.ts'
+
+/** The control and bidirectional characters that `JSON.stringify` leaves as they are. A terminal would act on them. */
+const UNESCAPED = /[\u007f-\u009f\u202a-\u202e\u2066-\u2069]/g
+
+export const toJson = (report: Report): string =>
+  `${JSON.stringify(report, undefined, 2).replace(
+    UNESCAPED,
+    (character) => `\\u${character.charCodeAt(0).toString(16).padStart(4, '0')}`,
+  )}\n`
+
+/** The columns. Add new ones at the end, because spreadsheets and scripts may depend on their position. */
+const HEADINGS = [
+  'Section',
+  'Namespace',
+  'Name',
+  'Kind',
+  'Who',
+  'Database user',
+  'Access',
+  'State',
+  'By',
+  'Since',
+  'Until',
+  'Reason',
+  'Binding',
+  'Role',
+  'Message',
+] as const
+
+type Row = { readonly [Heading in (typeof HEADINGS)[number]]?: string | undefined }
+
+export const nameSubject = ({ name, namespace }: Grant['subject']): string =>
+  namespace ? `${namespace}/${name}` : name
+
+/** Writes one table for all sections. The gaps come first, so that nobody takes an incomplete file for a complete one. */
+export function toCsv(report: Report): string {
+  const ofFinding = (Section: string) => (each: Finding) => ({
+    Section,
+    Kind: each.reason,
+    Message: toSentence(each),
+  })
+  const rows: readonly Row[] = [
+    ...report.gaps.map(ofFinding('Gap')),
+    ...report.passwords.map((each) => ({
+      Section: 'Password',
+      Namespace: each.namespace,
+      Name: each.credential,
+      Kind: (each.person && 'Person') || (each.login && 'Login') || 'Account',
+      Who: each.person ?? each.login,
+      'Database user': each.username,
+      Access: each.access,
+      State: each.state,
+      By: each.mintedBy,
+      Since: each.mintedAt,
+      Until: each.expiresAt,
+      Reason: each.reason,
+      Message: each.message,
+    })),
+    ...report.grants.map((each) => ({
+      Section: 'Grant',
+      Namespace: each.namespace ?? '*',
+      Name: each.names?.join(' ') ?? '*',
+      Kind: each.subject.kind,
+      Who: nameSubject(each.subject),
+      Access: each.permission,
+      Binding: each.binding,
+      Role: each.role,
+    })),
+    ...report.blocks.map((each) => ({
+      Section: 'Block',
+      Namespace: each.namespace,
+      Name: each.configMap,
+      Who: each.person,
+      By: each.by,
+      Since: each.at,
+      Reason: each.reason,
+    })),
+    ...report.endDates.map((each) => ({
+      Section: 'EndDate',
+      Namespace: each.namespace,
+      Name: each.name,
+      Kind: each.kind,
+      State: each.hasPassed ? 'Passed' : undefined,
+      Until: each.notAfter,
+    })),
+    ...report.otherUsers.map((each) => ({
+      Section: 'OtherUser',
+      Namespace: each.namespace,
+      Name: each.accountSet,
+      Kind: each.kind,
+      'Database user': each.username,
+      Message: each.count ? countOf(each.count, 'more unmanaged user') : each.message,
+    })),
+    ...report.warnings.map(ofFinding('Warning')),
+    ...report.notes.map((Message) => ({ Section: 'Note', Message })),
+  ]
+  return formatCsv([HEADINGS, ...rows.map((row) => HEADINGS.map((heading) => row[heading] ?? ''))])
+}

@@ -1,0 +1,80 @@
+/** Reads all that a report is made from, page by page. */
+import type { Finding } from '../../core/finding.ts'
+import { BLOCK_LABEL, readBlock } from '../../credentials/team/block.ts'
+import { ACCOUNT_SET_API_VERSION, type AccountSet } from '../../k8s/crds/account-set.ts'
+import { accountNames, LOGIN_API_VERSION, secretName } from '../../k8s/crds/login.ts'
+import type { ClusterReader } from '../shared/cluster/reader.ts'
+import { type Listing, type MintService, readCredentials } from './credentials.ts'
+import { trackGaps } from './gaps.ts'
+import { type Rbac, readRbac } from './rbac.ts'
+import type { ListedBlock } from './report.ts'
+import type { Accounts, ListedLogin } from './targets.ts'
+
+export interface Inventory extends Accounts, Listing, Rbac {
+  readonly blocks: readonly ListedBlock[]
+  /** Whether the lists of Credentials and AccountSets were read, so that a name that is in neither does not exist. */
+  readonly hasAllAccounts: boolean
+  /** The reads that have failed. Their lists are empty. */
+  readonly failures: readonly Finding[]
+}
+
+const ACCOUNT_SETS = `${ACCOUNT_SET_API_VERSION}/accountsets` as const
+const LOGINS = `${LOGIN_API_VERSION}/logins` as const
+
+export async function readInventory(
+  reader: ClusterReader,
+  mintService: MintService,
+  namespace: string | undefined,
+): Promise<Inventory> {
+  const { attempt, found } = trackGaps()
+  const ifServed = async <T>(resource: string, list: () => Promise<readonly T[]>) =>
+    (await reader.serves(resource)) ? list() : []
+  const [sets, logins = [], blocks = []] = await Promise.all([
+    attempt(ifServed(ACCOUNT_SETS, () => readSets(reader, namespace))),
+    attempt(ifServed(LOGINS, () => readLogins(reader, namespace))),
+    attempt(readBlocks(reader, namespace)),
+  ])
+  const namespaces = namespace
+    ? [...new Set([namespace, ...logins.map((each) => each.namespace)])]
+    : undefined
+  const rbac = await readRbac(reader, mintService.group, namespaces, attempt)
+  // Read last, so that the list has every account that a status names.
+  const listed = await attempt(readCredentials(mintService, namespace, rbac.chosen))
+  return {
+    ...rbac,
+    ...(listed ?? { credentials: [], listWarnings: [], isServed: () => false }),
+    sets: sets ?? [],
+    logins,
+    blocks,
+    hasAllAccounts: listed !== undefined && sets !== undefined,
+    failures: found,
+  }
+}
+
+/** Drops the managed fields and the annotations, which can be larger than the rest. */
+const readSets = (reader: ClusterReader, namespace: string | undefined) =>
+  reader.collect(ACCOUNT_SETS, namespace, {}, (set): AccountSet => {
+    const { name, uid, generation, resourceVersion } = set.metadata
+    return { ...set, metadata: { namespace: set.metadata.namespace, name, uid, generation, resourceVersion } }
+  })
+
+/** Lists the Logins that are in the namespace or use its accounts. Those can be anywhere. */
+const readLogins = (reader: ClusterReader, namespace: string | undefined) =>
+  reader.collect(LOGINS, undefined, {}, (login): ListedLogin | undefined => {
+    const { metadata } = login
+    const accounts = accountNames(login)
+    if (namespace && ![metadata, ...accounts].some((each) => each.namespace === namespace)) return undefined
+    return { namespace: metadata.namespace, name: metadata.name, secret: secretName(login), accounts }
+  })
+
+const readBlocks = (reader: ClusterReader, namespace: string | undefined) =>
+  reader.collect(
+    'v1/configmaps',
+    namespace,
+    { labelSelector: `${BLOCK_LABEL}=true` },
+    ({ metadata, data }) => ({
+      namespace: metadata?.namespace ?? '',
+      configMap: metadata?.name ?? '',
+      ...readBlock(data),
+    }),
+  )

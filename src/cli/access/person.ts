@@ -1,0 +1,95 @@
+/** Narrows a report to one name, which can be a Kubernetes username or a database username. */
+import type { Credential } from '../../client/client.ts'
+import { shortList } from '../../core/lists.ts'
+import { nameBlock } from '../../credentials/team/block.ts'
+import { fullName } from '../../k8s/crds/login.ts'
+import { impliedGroups, isSubject } from '../../k8s/rbac.ts'
+import { findNearNames, namesIn, passwordStateOf } from '../../kubectl/revoke-all/choose.ts'
+import { entryOf } from './entries.ts'
+import { narrow } from './grants.ts'
+import type { Grant, Report } from './report.ts'
+import type { Accounts } from './targets.ts'
+import { indexTargets } from './targets.ts'
+
+const GROUPS_NOTE =
+  'Kubernetes does not store who is in a group. Every group is listed, whether or not this person is a member.'
+
+export function selectPerson(report: Report, accounts: Accounts, name: string): Report {
+  const { credentials } = accounts
+  const named = credentials.filter(({ spec }) => spec.user === name)
+  const people = [...new Set([name, ...named.flatMap(({ spec }) => spec.person ?? [])])]
+  const isTheirs = (credential: Credential) =>
+    people.some((person) => passwordStateOf(credential, { person }) !== 'unrelated')
+  const theirs = [...named, ...credentials.filter(isTheirs)]
+
+  // Nobody owns the user of an entry, so everybody who can get its password is relevant.
+  const findShared = targetsOf(
+    accounts,
+    named.filter(({ spec }) => spec.person === undefined),
+  )
+  const isAboutThem = (grant: Grant) =>
+    people.some((person) => standsFor(grant.subject, person)) || narrow(grant, findShared) !== undefined
+  const grants = report.grants.filter((grant) => isAboutThem(grant) || mayContain(grant.subject, name))
+
+  const ownNames = new Set(theirs.map(({ metadata }) => fullName(metadata)))
+  const entries = new Set(theirs.map((credential) => fullName(entryOf(credential))))
+  const minting = grants.filter(({ permission }) => permission === 'Mint')
+  const mintable = new Set(
+    minting.flatMap(({ namespace = '*', names = ['*'] }) => names.map((each) => `${namespace}/${each}`)),
+  )
+  // MySQL and MariaDB report their other users as USER@HOST.
+  const isNamed = (username: string) => [username, username.replace(/@[^@]*$/, '')].includes(name)
+  const blockNames = people.map(nameBlock)
+  const selected = {
+    passwords: report.passwords.filter(({ namespace, credential }) =>
+      ownNames.has(`${namespace}/${credential}`),
+    ),
+    grants,
+    blocks: report.blocks.filter(({ configMap }) => blockNames.includes(configMap)),
+    endDates: report.endDates.filter(
+      (each) =>
+        entries.has(fullName(each)) ||
+        [fullName(each), `${each.namespace}/*`, `*/${each.name}`, '*/*'].some((key) => mintable.has(key)),
+    ),
+    otherUsers: report.otherUsers.filter(({ username = name }) => isNamed(username)),
+  }
+  const isKnown =
+    theirs.length + selected.blocks.length > 0 ||
+    grants.some(({ subject }) => isSubject(subject, { username: name, groups: [] }, '')) ||
+    selected.otherUsers.some(({ username }) => username !== undefined)
+  const notes = [
+    ...named.map(describeUser),
+    ...(isKnown ? [] : [describeUnknown(name, credentials)]),
+    ...(grants.some(({ subject }) => mayContain(subject, name)) ? [GROUPS_NOTE] : []),
+  ]
+  return { ...report, ...selected, person: name, notes: [...notes, ...report.notes] }
+}
+
+const standsFor = (subject: Grant['subject'], username: string): boolean =>
+  isSubject(subject, { username, groups: impliedGroups(username) }, '')
+
+/** Whether an identity provider or a certificate may put the user in this group. A ServiceAccount has fixed groups. */
+const mayContain = ({ kind, name }: Grant['subject'], username: string): boolean =>
+  kind === 'Group' &&
+  !name.startsWith('system:serviceaccounts') &&
+  !username.startsWith('system:serviceaccount:')
+
+/** Indexes the objects that lead to the passwords of these Credentials. */
+function targetsOf({ sets, logins }: Accounts, credentials: readonly Credential[]) {
+  const names = new Set(credentials.map(({ metadata }) => fullName(metadata)))
+  const owners = new Set(credentials.map(({ metadata, spec }) => `${metadata.namespace}/${spec.accountSet}`))
+  const related = {
+    credentials,
+    sets: sets.filter(({ metadata }) => owners.has(fullName(metadata))),
+    logins: logins.filter(({ accounts }) => accounts.some((account) => names.has(fullName(account)))),
+  }
+  return indexTargets(related, [])
+}
+
+const describeUser = ({ metadata, spec }: Credential): string =>
+  `${spec.user} is the database user of the Credential ${fullName(metadata)}${spec.person ? `, which belongs to ${spec.person}` : ''}.`
+
+function describeUnknown(name: string, credentials: readonly Credential[]): string {
+  const near = findNearNames(name, namesIn(credentials))
+  return `No password, binding or block names ${name}.${near.length > 0 ? ` Did you mean ${shortList(near, 3)}?` : ''}`
+}

@@ -1,0 +1,94 @@
+/** The report of `mintonce access`. `-o json` prints it as it is, so its field names are an interface. */
+import type { Finding } from '../../core/finding.ts'
+import type { Block } from '../../credentials/team/block.ts'
+
+export interface Report {
+  /** False if there is any gap. */
+  readonly isComplete: boolean
+  readonly at: string
+  /** Absent for all namespaces. */
+  readonly namespace: string | undefined
+  readonly person: string | undefined
+  /** The API group that the mint service checks permissions in. */
+  readonly apiGroup: string
+  readonly passwords: readonly Password[]
+  readonly grants: readonly Grant[]
+  readonly blocks: readonly ListedBlock[]
+  readonly endDates: readonly EndDate[]
+  readonly otherUsers: readonly OtherUser[]
+  readonly warnings: readonly Finding[]
+  /** The parts that could not be read. */
+  readonly gaps: readonly Finding[]
+  /** The limits of the report, and how it has understood `--person`. */
+  readonly notes: readonly string[]
+}
+
+/** A password that works or may work. */
+export interface Password {
+  readonly namespace: string
+  readonly credential: string
+  readonly username: string
+  /** `Works` only if the engine has confirmed it. */
+  readonly state: 'Works' | 'MayWork'
+  readonly person: string | undefined
+  readonly team: string | undefined
+  readonly slot: number | undefined
+  /** `NAMESPACE/NAME` of the Login that has the password. */
+  readonly login: string | undefined
+  /** What its entry or team grants. Absent if no AccountSet lists it. */
+  readonly access: string | undefined
+  readonly mintedBy: string | undefined
+  readonly mintedAt: string | undefined
+  readonly expiresAt: string | undefined
+  readonly reason: string | undefined
+  /** Why the state is `MayWork`, or why the holder is unknown. */
+  readonly message: string | undefined
+}
+
+export const PERMISSIONS = [
+  'Mint',
+  'ReadLoginSecret',
+  'ReadAdminSecret',
+  'WriteAccountSecret',
+  'EditAccountSet',
+] as const
+export type Permission = (typeof PERMISSIONS)[number]
+
+/** One permission that one binding gives one subject. A wide grant is a single row, however many accounts it covers. */
+export interface Grant {
+  readonly subject: { readonly kind: string; readonly name: string; readonly namespace?: string }
+  readonly permission: Permission
+  /** Absent for all namespaces. */
+  readonly namespace: string | undefined
+  /** The Credentials, Secrets or AccountSets that it is limited to. Absent for all of them. */
+  readonly names: readonly string[] | undefined
+  /** `KIND/NAME`, like `role`. */
+  readonly binding: string
+  readonly role: string
+  /** Set if the subject is a component of Kubernetes, in a binding that Kubernetes maintains. */
+  readonly isKubernetes?: true
+}
+
+export interface ListedBlock extends Block {
+  readonly namespace: string
+  readonly configMap: string
+}
+
+export interface EndDate {
+  readonly namespace: string
+  /** The name of the Credential. */
+  readonly name: string
+  readonly kind: 'Account' | 'Team'
+  readonly notAfter: string
+  readonly hasPassed: boolean
+}
+
+/** A user that can log in without a Credential. `Unnamed` counts the unmanaged users that a status has no room for. */
+export interface OtherUser {
+  readonly namespace: string
+  readonly accountSet: string
+  readonly kind: 'Stray' | 'Unmanaged' | 'Unnamed'
+  readonly username?: string
+  readonly count?: number
+  readonly message?: string | undefined
+}

@@ -1,0 +1,79 @@
+/**
+ * Keeps the end date in the ownership marker, so that moving or removing it never revives a password. The date in the spec
+ * is applied before the sweep, by `reconcile/end-dates.ts`.
+ */
+import { parseTimestamp } from '../../../core/text.ts'
+import { earlierOf, hasPassed } from '../../../credentials/secret/expiry-time.ts'
+import type { DesiredPassword, DesiredUser } from '../../../databases/desired-user.ts'
+import { endIdOf, mapUnrevoked, toExpired, type Unrevoked } from '../../../databases/end-date.ts'
+import type { FoundUser } from '../../../databases/found-user.ts'
+import { type OwnershipMarker, passwordIdsOf } from '../../../databases/ownership-marker.ts'
+import type { UserResult } from '../../../databases/results.ts'
+import type { PlanInput, UserStep } from './plan-types.ts'
+
+const timeOf = (timestamp: string | undefined): number =>
+  parseTimestamp(timestamp ?? '') ?? Number.POSITIVE_INFINITY
+
+/**
+ * Revokes the passwords that a former end date has ended: those whose end the marker records, and those that the user had
+ * when the date passed while the operator was down.
+ */
+export function withoutEndedPasswords(
+  desired: DesiredUser,
+  marker: OwnershipMarker | undefined,
+  now: number,
+): DesiredUser {
+  if (marker === undefined) return desired
+  const { notAfter, revocations = [], unfinishedRevokeId } = marker
+  const missedDate = notAfter !== desired.notAfter && hasPassed(notAfter, now) ? notAfter : undefined
+  if (missedDate === undefined && revocations.length === 0) return desired
+
+  const hasEnded = (password: Unrevoked): boolean => {
+    const id = endIdOf(password)
+    // This id does not identify a password, so a finished revocation says nothing about the one that the user has now.
+    if (password.is === 'notIssued') return missedDate !== undefined || unfinishedRevokeId === id
+    const isOnServer = passwordIdsOf(marker).includes(password.id)
+    return (missedDate !== undefined && isOnServer) || revocations.some((each) => each.id === id)
+  }
+  return mapUnrevoked(desired, (password, credential) =>
+    hasEnded(password) ? toExpired(password, credential, missedDate) : password,
+  )
+}
+
+/** Returns the step that applies a new, moved or removed end date to the password that the user has on the server. */
+export function planEndDate(
+  { password, notAfter }: PlanInput['desired'],
+  found: FoundUser,
+  marker: OwnershipMarker,
+): readonly UserStep[] {
+  if (marker.notAfter === notAfter) return []
+  if (password.is === 'live' && password.id === marker.passwordId) {
+    const { expiresAt } = password
+    return [{ do: 'writeMarker', marker: { ...marker, notAfter, expiresAt }, validUntil: timeOf(expiresAt) }]
+  }
+  // No Secret has this password. Its time moves later only if it is an adopted one that the former date has limited.
+  const expiresAt = marker.passwordId && earlierOf(marker.expiresAt, notAfter)
+  const isAdopted = password.is === 'notIssued' && marker.passwordId === undefined
+  const { validUntil: present = Number.POSITIVE_INFINITY } = found
+  const mayExtend = isAdopted && present === timeOf(marker.notAfter)
+  const validUntil = mayExtend ? timeOf(notAfter) : Math.min(present, timeOf(notAfter))
+  return [{ do: 'writeMarker', marker: { ...marker, notAfter, expiresAt }, validUntil }]
+}
+
+/** Adds `expiredAt` to the result for each password whose end the marker records. */
+export function withExpiredAt(
+  result: UserResult,
+  { password }: DesiredUser,
+  marker: OwnershipMarker | undefined,
+): UserResult {
+  function report(each: DesiredPassword): Pick<UserResult, 'expiredAt'> {
+    const isExpired = each.is === 'revoked' && each.isExpired
+    const recorded = isExpired && marker?.revocations?.find(({ id }) => id === each.id)
+    return recorded ? { expiredAt: recorded.at } : {}
+  }
+  if (password.is !== 'dual') return { ...result, ...report(password) }
+  const accounts = new Map(result.accounts)
+  for (const { credential, password: own } of password.accounts)
+    accounts.set(credential, { ...accounts.get(credential), ...report(own) })
+  return { ...result, accounts }
+}
