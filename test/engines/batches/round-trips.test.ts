@@ -3,9 +3,6 @@
  * includes the login of the connection that confirms it, but no TLS handshake.
  */
 import { afterAll, beforeAll, describe, expect, onTestFinished, test, vi } from 'vitest'
-import { startMariadb, startMysql } from '../../support/databases/mysql.ts'
-import { iniIgnoringOptions, startPgbouncer } from '../../support/databases/pgbouncer.ts'
-import { startPostgresql } from '../../support/databases/postgresql.ts'
 import { type DatabaseServer, newPassword } from '../../support/databases/server.ts'
 import {
   describeRoundTrips,
@@ -15,22 +12,12 @@ import {
 import { eventually } from '../../support/eventually.ts'
 import { createTeamWorld } from '../../support/in-memory/team-world.ts'
 import { admits, createKit, isAlive, type Kit } from '../account-sets/kit.ts'
+import { SERVERS, startSmallPooler } from './servers.ts'
 
 const BUDGETS = [
   { members: 1, limit: 20 },
   { members: 300, limit: 1200 },
 ]
-
-const MAX_CONNECTIONS = 400
-const flags = [`--max-connections=${MAX_CONNECTIONS}`]
-const SERVERS = [
-  {
-    engine: 'postgresql',
-    start: () => startPostgresql('conda-forge', { settings: { max_connections: MAX_CONNECTIONS } }),
-  },
-  { engine: 'mariadb', start: () => startMariadb({ flags }) },
-  { engine: 'mysql', start: () => startMysql({ version: '8.4.2', flags }) },
-] as const
 
 let sets = 0
 
@@ -99,15 +86,6 @@ describe.each(SERVERS)('$engine', ({ engine, start }) => {
 
   describe('directly', () => testBudgets(async () => server.endpoint.port))
 
-  if (engine !== 'postgresql') return
-  describe('behind PgBouncer with one server connection', () =>
-    testBudgets(async () => {
-      const { username, password = '' } = server.endpoint
-      const pooler = await startPgbouncer(server, {
-        users: [{ username, password }],
-        ini: iniIgnoringOptions(server, ['pool_mode = transaction', 'default_pool_size = 1']),
-      })
-      onTestFinished(pooler.stop)
-      return pooler.port
-    }))
+  if (engine === 'postgresql')
+    describe('behind PgBouncer with one server connection', () => testBudgets(() => startSmallPooler(server)))
 })

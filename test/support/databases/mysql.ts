@@ -1,5 +1,5 @@
 import { existsSync } from 'node:fs'
-import { copyFile } from 'node:fs/promises'
+import { copyFile, readFile } from 'node:fs/promises'
 import { userInfo } from 'node:os'
 import { basename, join } from 'node:path'
 import mysql from 'mysql2/promise'
@@ -206,7 +206,7 @@ export async function prepare(
   served: Served,
 ): Promise<MysqlServer> {
   const { engine } = installation
-  const { port, socketPath, asAdmin, stop } = served
+  const { port, socketPath, asAdmin, crash, stop } = served
   const caFile = installation.generatesCertificate ? join(place.folder, 'data', 'ca.pem') : authority.certFile
   const endpoint = await leastLogin(engine, port, caFile)
   const master = await installation.prepare(served, endpoint.password)
@@ -269,6 +269,7 @@ export async function prepare(
     switchOver,
     dump,
     restore,
+    crash,
     stop,
   }
 }
@@ -284,7 +285,7 @@ async function connectWith(options: mysql.ConnectionOptions): Promise<Client> {
   return { query: async (sql) => (await client.query(sql))[0] as Rows, close: () => client.destroy() }
 }
 
-interface Served extends Pick<DatabaseServer, 'asAdmin' | 'stop'> {
+interface Served extends Pick<DatabaseServer, 'asAdmin' | 'crash' | 'stop'> {
   readonly port: number
   readonly socketPath: string
   /** Starts the server again on the same port, with these flags in place of its own. `asAdmin` stops working. */
@@ -327,7 +328,8 @@ export async function serve(
       answers: async () => runOnce(await asRoot(), 'SELECT 1 FROM mysql.db'),
     })
   await run(more)
-  const { query: asAdmin } = await asRoot()
+  let root = await asRoot()
+  const asAdmin = (sql: string) => root.query(sql)
   // MariaDB's root has no password, so it may use only the socket in the server's own folder.
   const others = await asAdmin("SELECT User, Host FROM mysql.user WHERE User = '' OR Host <> 'localhost'")
   for (const { User, Host } of others) await asAdmin(`DROP USER IF EXISTS '${User}'@'${Host}'`)
@@ -337,5 +339,13 @@ export async function serve(
     await eventually('the server has stopped', async () => !existsSync(`${socketPath}.pid`))
     await run(own)
   }
-  return { port, socketPath, asAdmin, restart, stop: place.close }
+
+  async function crash(): Promise<void> {
+    const pid = Number(await readFile(`${socketPath}.pid`, 'utf8'))
+    process.kill(pid, 'SIGKILL')
+    await eventually('the server has exited', async () => !existsSync(`/proc/${pid}`))
+    await run(more)
+    root = await asRoot()
+  }
+  return { port, socketPath, asAdmin, restart, crash, stop: place.close }
 }

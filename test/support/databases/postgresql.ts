@@ -184,12 +184,19 @@ export async function startPostgresql(source: Source, options: Options = {}): Pr
     }
     const flags = Object.entries(settings).flatMap(([name, value]) => ['-c', `${name}=${value}`])
     const connect = () => connectTo(port, 'postgres', password, { database: 'postgres' })
-    await place.serve(...commandOf('postgres', ['-D', 'data', ...flags]), {
-      answers: async () => (await connect()).close(),
-      // Killing it would leak a shared memory segment.
-      quit: () => place.run(...commandOf('pg_ctl', ['stop', '-s', '-m', 'immediate', '-D', 'data'])),
-    })
-    return { port, asAdmin: (await connect()).query, stop: place.close }
+    // Killing it would leak a shared memory segment.
+    const quit = () => place.run(...commandOf('pg_ctl', ['stop', '-s', '-m', 'immediate', '-D', 'data']))
+    async function run(): Promise<Client> {
+      const answers = async () => (await connect()).close()
+      await place.serve(...commandOf('postgres', ['-D', 'data', ...flags]), { answers, quit })
+      return connect()
+    }
+    let superuser = await run()
+    async function crash(): Promise<void> {
+      await quit()
+      superuser = await run()
+    }
+    return { port, asAdmin: (sql: string) => superuser.query(sql), crash, stop: place.close }
   }
 
   return inPlace('postgresql', async (place) => {
@@ -211,7 +218,7 @@ export async function startPostgresql(source: Source, options: Options = {}): Pr
       ssl_key_file: pair.keyFile,
       ssl_ca_file: authority.certFile,
     }
-    const { port, asAdmin, stop } = await serve(place, tls)
+    const { port, asAdmin, crash, stop } = await serve(place, tls)
 
     const endpoint = await leastLogin('postgresql', port, authority.certFile)
     async function asSuperuser(sql: string, database = 'postgres') {
@@ -281,6 +288,7 @@ export async function startPostgresql(source: Source, options: Options = {}): Pr
       readLog: () => readFile(join(place.folder, 'server.log'), 'utf8'),
       dump,
       restore,
+      crash,
       stop,
     }
   })

@@ -47,6 +47,8 @@ export interface DatabaseServer {
   readonly dump: () => Promise<string>
   /** Runs a dump in the server's command-line client. */
   readonly restore: (file: string) => Promise<void>
+  /** Stops the server without a shutdown, and starts it again on the same port. */
+  readonly crash: () => Promise<void>
   readonly stop: () => Promise<void>
 }
 
