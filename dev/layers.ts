@@ -59,7 +59,7 @@ export const LAYERS: Readonly<Record<string, string>> = {
   ...Object.fromEntries(DATABASE_TYPES.map((file) => [file, DATABASE])),
   databases: `${DATABASE} formats credentials node:* pg mysql2 mysql2/*`,
   'databases/admin-secret': `${DATABASE} databases k8s node:*`,
-  'controllers/operator/converge': `${DATABASE} databases credentials node:util`,
+  'controllers/operator/converge': `${DATABASE} databases credentials node:process node:util`,
   'controllers/operator/connections': `${DATABASE} databases databases/admin-secret controllers/operator/converge node:*`,
   'controllers/operator/kubernetes': `${DATABASE} databases databases/admin-secret credentials k8s k8s/client controllers/runtime node:*`,
   'controllers/operator/reconcile': `${DATABASE} databases databases/admin-secret controllers/operator/kubernetes credentials k8s k8s/client controllers/runtime node:*`,

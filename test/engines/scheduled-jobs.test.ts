@@ -244,8 +244,8 @@ describe.runIf(IS_ROOT_ON_DEBIAN)('scheduled jobs', () => {
     const { query, close } = await openClient(endpoint, endpoint)
     onTestFinished(close)
     let hasReplaced = false
-    const replacingAfterCheck: Query = async <Row>(sql: string, values?: readonly unknown[]) => {
-      const rows = await query<Row>(sql, values)
+    const replacingAfterCheck: Query = async <Row>(...statement: Parameters<Query>) => {
+      const rows = await query<Row>(...statement)
       if (hasReplaced || rows.length === 0) return rows
       hasReplaced = true
       await inCronDatabase(

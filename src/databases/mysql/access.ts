@@ -8,7 +8,7 @@ import {
 } from '../access.ts'
 import { Denied, Rejection, rejectionOf } from '../errors.ts'
 import { writeDatabaseMarker } from '../ownership-marker.ts'
-import { WRITE_MARKER } from './alter-user.ts'
+import { storeMarker } from './alter-user.ts'
 import { identifier } from './client.ts'
 import { withMarkerTable } from './marker-table.ts'
 import { patternOf } from './names.ts'
@@ -71,6 +71,5 @@ async function createDatabase(server: Server, database: string): Promise<void> {
     throw new Rejection('Failed', `${rejection.message} Run as an administrator: ${grant}`)
   }
   if (rejection !== undefined) throw rejection
-  const marker = writeDatabaseMarker({ database, is: 'notes', creation: 'seen' })
-  await query(WRITE_MARKER, [keyOf(database), marker, marker])
+  await storeMarker(server, keyOf(database), writeDatabaseMarker({ database, is: 'notes', creation: 'seen' }))
 }

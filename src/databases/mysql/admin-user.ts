@@ -1,5 +1,6 @@
 /** Checks whether the admin user and the server are set up for revoking passwords. */
 import { fieldAt, message } from '../../core/message.ts'
+import { settleAll } from '../../core/settle.ts'
 import {
   cannotTerminateSessions,
   Denied,
@@ -67,10 +68,11 @@ async function checkAdminUser(server: Server, held: readonly string[]): Promise<
   if (!canTerminateSessions && !endpoint.allowOpenSessions)
     throw cannotTerminateSessions(host, grant([dialect.connectionAdmin]))
 
-  const setup =
-    mayKill && !has('SUPER') ? await dialect.findMissingSetup?.(query, adminUser.account) : undefined
-  if (setup !== undefined) throw notPrepared(host, setup)
-  await checkTables(server, mayKill)
+  async function checkSetup(): Promise<void> {
+    const setup = await dialect.findMissingSetup?.(query, adminUser.account)
+    if (setup !== undefined) throw notPrepared(host, setup)
+  }
+  await settleAll([mayKill && !has('SUPER') && checkSetup(), checkTables(server, mayKill)])
   return { canTerminateSessions, killProcedure, isSuperuser: has('SUPER') }
 }
 
@@ -109,14 +111,17 @@ async function checkTables(server: Server, canTerminateSessions: boolean): Promi
       if (!(error instanceof Outage && error.reason === 'ReadOnly')) throw error
     }
   }
-  await probe(`Run: GRANT SELECT ON mysql.* TO ${adminUser.account};`, () =>
+  const ofGrants = probe(`Run: GRANT SELECT ON mysql.* TO ${adminUser.account};`, () =>
     query('SELECT 1 FROM mysql.db LIMIT 0'),
   )
   // The operator does not need the markers on a replica.
-  if (!isPrimary(server)) return
+  if (!isPrimary(server)) return ofGrants
   const forMarkerTable = `Create that table if it is missing, and run: GRANT SELECT, INSERT, UPDATE ON mintonce.users TO ${adminUser.account};`
-  await probe(forMarkerTable, () =>
-    withMarkerTable(server, () => query('SELECT username, note FROM mintonce.users LIMIT 0')),
-  )
-  await probe(forMarkerTable, () => query(`EXPLAIN ${WRITE_MARKER}`, ['', '', '']))
+  const probeMarkers = (sql: string, values?: readonly string[]) =>
+    probe(forMarkerTable, () => withMarkerTable(server, () => query(sql, values)))
+  await settleAll([
+    ofGrants,
+    probeMarkers('SELECT username, note FROM mintonce.users LIMIT 0'),
+    probeMarkers(`EXPLAIN ${WRITE_MARKER}`, ['', '', '']),
+  ])
 }

@@ -1,4 +1,5 @@
 /** The SQL for each change of a user. */
+import { settleAll } from '../../core/settle.ts'
 import type { Change } from '../change.ts'
 import { Denied, Rejection } from '../errors.ts'
 import { writeMarker } from '../ownership-marker.ts'
@@ -14,6 +15,9 @@ import type { Dialect, Server } from './server.ts'
 export const WRITE_MARKER =
   'INSERT INTO mintonce.users (username, note) VALUES (?, ?) ON DUPLICATE KEY UPDATE note = ?'
 
+export const storeMarker = ({ query }: Server, key: string, marker: string) =>
+  query(WRITE_MARKER, [key, marker, marker])
+
 export async function applyChange(server: Server, username: string, planned: Change): Promise<void> {
   const change =
     planned.do === 'create' && planned.tlsRequirement
@@ -21,16 +25,16 @@ export async function applyChange(server: Server, username: string, planned: Cha
       : planned
   // Discard the cached definers, because the user may have created stored code since the last search.
   if (change.do === 'lock') forgetDefiners(server)
-  if ('marker' in change) {
-    // The marker comes first, so that a crash never leaves a user without an owner. The next reconciliation completes
-    // the change.
-    const marker = writeMarker(change.marker)
-    await server.query(WRITE_MARKER, [username, marker, marker])
-  }
+  // The marker comes first, so that a crash never leaves a user without an owner. The next reconciliation completes the
+  // change.
+  const [, statements] = await settleAll([
+    'marker' in change && storeMarker(server, username, writeMarker(change.marker)),
+    statementsOf(server, username, change),
+  ])
   if ('privileges' in change)
     return changePrivileges(server, username, change.do === 'grant', change.privileges)
 
-  for (const sql of await statementsOf(server, username, change)) {
+  for (const sql of statements) {
     await server.query(sql, [], verifiersIn(change)).catch((error: unknown) => {
       if (!(error instanceof Denied)) throw error
       const grant = `GRANT CREATE USER ON *.* TO ${server.adminUser.account};`

@@ -3,6 +3,7 @@
  * is NAME@'%', and its ownership marker is a row of the table mintonce.users.
  */
 import { type Message, message } from '../../core/message.ts'
+import { settleAll } from '../../core/settle.ts'
 import { runStep } from '../access.ts'
 import type { AdminClient, Connection } from '../connection.ts'
 import { IDLE_SECONDS, LOCK_WAIT_SECONDS } from '../driver.ts'
@@ -36,14 +37,20 @@ export async function connectWith(
   endpoint: Endpoint,
   host: HostAndPort,
 ): Promise<AdminClient> {
-  const { query, remoteAddress, certificates, closed, close } = await openClient(endpoint, host)
+  const client = await openClient(endpoint, host, { sendsBatches: true })
+  const { query, remoteAddress, certificates, giveWayOn, closed, close } = client
   try {
-    await query(SET_UP)
-    const settings = await readSettings(query)
-    checkVersion(dialect, host, settings.version)
-    await query(`SET SESSION sql_mode = '${dialect.sqlMode}'`)
+    // The wrong engine rejects the SQL mode, so the check of the version comes first in the list.
+    const [, settings, , { adminUser, processId }] = await settleAll([
+      query(SET_UP),
+      readSettings(query).then((found) => {
+        checkVersion(dialect, host, found.version)
+        return found
+      }),
+      query(`SET SESSION sql_mode = '${dialect.sqlMode}'`),
+      readSession(query),
+    ])
     const serverId = JSON.stringify(IDENTITY.map((name) => settings[name]))
-    const { adminUser, processId } = await readSession(query)
     const server = {
       serverId,
       query,
@@ -62,6 +69,7 @@ export async function connectWith(
       maxConnections: Number(settings.max_connections ?? DEFAULT_MAX_CONNECTIONS),
       requireWritable: () => requireWritable(server),
       bind: (binding) => operations({ ...server, ...binding }, certificates),
+      giveWayOn,
       closed,
       close,
     }

@@ -1,5 +1,6 @@
 /** Reads users, their ownership markers and their privileges from the server's own tables. */
 import { shortList } from '../../core/lists.ts'
+import { settleAll } from '../../core/settle.ts'
 import { type FoundRole, type FoundUser, UNRETAINABLE } from '../found-user.ts'
 import { type OwnershipMarker, readMarker } from '../ownership-marker.ts'
 import type { Privilege } from '../privilege.ts'
@@ -48,11 +49,14 @@ export async function findUsers(
   const { query, dialect } = server
   const byName = async <Row extends { name: string }>(sql: string | undefined) =>
     Map.groupBy(sql === undefined ? [] : await query<Row>(sql, [usernames]), (row) => row.name)
-  const users = await byName<UserRow>(withMarkers(dialect.users)).catch((error: unknown) =>
-    onReplicaWithoutTable(server, error, () => byName<UserRow>(dialect.users)),
-  )
-  const roles = await byName<RoleRow>(dialect.roles)
-  const grants = Map.groupBy(await query<GrantRow>(GRANTS, [usernames]), (row) => row.User)
+  const [users, roles, grantRows] = await settleAll([
+    byName<UserRow>(withMarkers(dialect.users)).catch((error: unknown) =>
+      onReplicaWithoutTable(server, error, () => byName<UserRow>(dialect.users)),
+    ),
+    byName<RoleRow>(dialect.roles),
+    query<GrantRow>(GRANTS, [usernames]),
+  ])
+  const grants = Map.groupBy(grantRows, (row) => row.User)
 
   const found = new Map<string, FoundUser>()
   for (const [name, rows] of users) {

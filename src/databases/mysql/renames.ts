@@ -4,7 +4,7 @@
  */
 import { valueId } from '../../credentials/secret/value-location.ts'
 import { type MarkerRow, passwordIdsOf, readMarker, writeMarker } from '../ownership-marker.ts'
-import { WRITE_MARKER } from './alter-user.ts'
+import { storeMarker } from './alter-user.ts'
 import { bytes } from './names.ts'
 import { findVerifiers } from './read-users.ts'
 import type { Server } from './server.ts'
@@ -33,8 +33,6 @@ export async function followRenames(
   for (const { username, verifier } of await findVerifiers(server, names)) {
     // The id of a password is the digest of its verifier.
     const marker = byPassword.get(valueId(verifier))
-    if (marker === undefined) continue
-    const text = writeMarker(marker)
-    await server.query(WRITE_MARKER, [username, text, text])
+    if (marker !== undefined) await storeMarker(server, username, writeMarker(marker))
   }
 }

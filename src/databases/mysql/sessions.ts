@@ -1,4 +1,5 @@
 /** Lists and terminates sessions on MySQL and MariaDB, and implements the operator's mutexes with named locks. */
+import { settleAll } from '../../core/settle.ts'
 import { fingerprint } from '../../core/text.ts'
 import type { Connection, MutexAnswer, Peer, Session } from '../connection.ts'
 import { Denied, Missing, Rejection } from '../errors.ts'
@@ -50,26 +51,24 @@ async function findPeers({ query, dialect }: Server): Promise<readonly Peer[]> {
 const toKill = (procedure: string | undefined, id: number | '?'): string =>
   procedure === undefined ? `KILL ${id}` : `CALL ${procedure}(${id})`
 
-/** Terminates the sessions. After a `Rejection`, it continues with the other sessions, and throws the first one at the end. */
+/** Tries to terminate each of the sessions, and then throws the first failure. */
 async function terminateSessions(
   server: Server,
   procedure: string | undefined,
   ids: readonly number[],
 ): Promise<void> {
-  let rejection: Rejection | undefined
-  for (const id of ids) {
-    await server.query(toKill(procedure, '?'), [id]).catch((error: unknown) => {
+  const terminate = (id: number) =>
+    server.query(toKill(procedure, '?'), [id]).catch((error: unknown) => {
       if (!(error instanceof Rejection)) throw error
       // The session has already ended.
       if (error instanceof Missing) return
       const remedy = error instanceof Denied ? ` Run as an administrator: ${toKill(procedure, id)};` : ''
-      rejection ??= new Rejection(
+      throw new Rejection(
         error.state,
         `The connection ${id} could not be terminated. ${error.message}${remedy}`,
       )
     })
-  }
-  if (rejection !== undefined) throw rejection
+  await settleAll(ids.map(terminate))
 }
 
 const MUTEX_HOLDER = `

@@ -2,6 +2,7 @@
  * Surveys MySQL or MariaDB: the warnings about the server as a whole, whether the application's databases exist, the
  * definers of stored code, and the differences between partners.
  */
+import { settleAll } from '../../core/settle.ts'
 import { listDatabasesOf } from '../access.ts'
 import { countAuroraReaders, type ReaderCount, STALE_SECONDS } from '../aurora.ts'
 import type { Connection } from '../connection.ts'
@@ -75,14 +76,20 @@ export function createSurvey(server: Server, connectAgain: Connect): Connection[
   }
 
   return async (database, usernames, definerRequest, comparisons) => {
-    const rows = await readRows(listGrantees(comparisons))
+    const [rows, databaseState, ofAdditional, otherNodes, definers] = await settleAll([
+      readRows(listGrantees(comparisons)),
+      database === undefined ? undefined : findDatabaseState(server, database),
+      warnOfAdditionalDatabases(server),
+      countOtherNodes(server, connectAgain),
+      definerRequest && database !== undefined ? findDefiners(server, database, definerRequest) : [],
+    ])
     const grants = readGrants(rows)
     const row = rows[0] as Row
     const survey = {
-      ...(await toSurvey(server, database, row)),
-      otherServers: row.replicas + (await countOtherNodes(server, connectAgain)),
-      definers:
-        definerRequest && database !== undefined ? await findDefiners(server, database, definerRequest) : [],
+      databaseState,
+      warnings: [...(await warnOfServer(server, row)), ...ofAdditional],
+      otherServers: row.replicas + otherNodes,
+      definers,
       differences: comparisons.flatMap((comparison) => findDifferences(server, grants, comparison)),
     }
     // If the database is missing or hidden, look for grants on it, which show that its name is not a typo.
@@ -93,11 +100,7 @@ export function createSurvey(server: Server, connectAgain: Connect): Connection[
   }
 }
 
-async function toSurvey(
-  server: Server,
-  database: string | undefined,
-  row: Row,
-): Promise<Pick<Survey, 'databaseState' | 'warnings'>> {
+async function warnOfServer(server: Server, row: Row): Promise<readonly string[]> {
   const { anonymousHosts, adminHasLifetime, hasPublic } = row
   const databases = listDatabasesOf(server.endpoint, server.lowersDatabaseNames)
   const warnings: string[] = []
@@ -105,16 +108,18 @@ async function toSurvey(
   if (hasPublic && databases.length > 0)
     warnings.push(...(await unlessRejected(warnOfPublicWrites(server, databases))))
   if (adminHasLifetime) warnings.push(warnOfLifetime(server.adminUser.account))
-  for (const name of server.endpoint.additionalDatabases ?? []) {
-    if ((await findDatabaseState(server, name)) === 'missing')
-      warnings.push(
+  return warnings
+}
+
+async function warnOfAdditionalDatabases(server: Server): Promise<readonly string[]> {
+  const { additionalDatabases = [] } = server.endpoint
+  const states = await settleAll(additionalDatabases.map((name) => findDatabaseState(server, name)))
+  return additionalDatabases
+    .filter((_, index) => states[index] === 'missing')
+    .map(
+      (name) =>
         `The database ${JSON.stringify(name)} does not exist. Create it, or correct server.additionalDatabases.`,
-      )
-  }
-  return {
-    databaseState: database === undefined ? undefined : await findDatabaseState(server, database),
-    warnings,
-  }
+    )
 }
 
 const warnOfAnonymousUsers = (hosts: readonly string[]): string =>

@@ -2,6 +2,7 @@
  * Implements `access` and `createDatabase` on PostgreSQL, where an access level is a role. The entry point is `prepare`:
  * a *preparation* creates the missing databases and roles, and then runs `reconcile-database.ts` in each database.
  */
+import { settleAll } from '../../core/settle.ts'
 import { utf8 } from '../../core/text.ts'
 import {
   type AccessCalls,
@@ -37,9 +38,11 @@ export function accessCalls(
   return {
     hasLevelRoles: true,
     async findAccess({ database, additionalDatabases }) {
-      const additional: Catalog[] = []
-      for (const name of additionalDatabases) additional.push(await readCatalog(query, name))
-      return toFoundAccess(await readCatalog(query, database), additional)
+      const [main, ...additional] = await settleAll([
+        readCatalog(query, database),
+        ...additionalDatabases.map((name) => readCatalog(query, name)),
+      ])
+      return toFoundAccess(main, additional)
     },
     prepare: (desiredAccess, signal, onRepair) =>
       prepare({

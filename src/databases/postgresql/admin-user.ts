@@ -17,6 +17,11 @@ export interface AdminUser {
   readonly needsAdminOption: boolean
   /** Whether the admin user was allowed to read the rules of pg_hba.conf when it connected. */
   readonly mayReadRules: boolean
+  /**
+   * Whether it was allowed to read verifiers, as usually only a superuser is. No catalog that other users can read shows
+   * that a password has changed.
+   */
+  readonly mayReadVerifiers: boolean
   /** The start time of the server, which identifies the running instance. */
   readonly serverId: string
   readonly maxConnections: number
@@ -34,6 +39,7 @@ export interface AdminUser {
 export const READ_ADMIN_USER = `
   SELECT current_user AS name, current_setting('server_version_num')::int >= 160000 AS "needsAdminOption",
     extract(epoch FROM pg_postmaster_start_time())::text AS "serverId", ${MAY_READ_RULES} AS "mayReadRules",
+    has_table_privilege('pg_catalog.pg_authid', 'SELECT') AS "mayReadVerifiers",
     current_setting('max_connections')::int AS "maxConnections",
     current_setting('server_version_num')::int >= 170000 AS "hasTransactionTimeout",
     current_setting('server_version_num')::int >= 150000 AS "hasParameterGrants",

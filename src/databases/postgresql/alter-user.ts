@@ -60,8 +60,10 @@ const validUntil = (time: number): string =>
  */
 const LOCK_TIMEOUT_MS = { ofLocking: 100, usual: 400 }
 
-const withLockTimeout = (sql: string, milliseconds = LOCK_TIMEOUT_MS.usual): string =>
-  `SET LOCAL lock_timeout = ${milliseconds}; ${sql}`
+const withLockTimeout = (statements: readonly string[], milliseconds = LOCK_TIMEOUT_MS.usual) => [
+  `SET LOCAL lock_timeout = ${milliseconds}`,
+  ...statements,
+]
 
 interface ChangeOptions {
   /** More statements for the same transaction. */
@@ -89,7 +91,7 @@ export async function applyChange(
     'marker' in change ? [`COMMENT ON ROLE ${user} IS ${literal(writeMarker(change.marker))}`] : []
   try {
     // The statements of one query are one transaction.
-    const sql = [...statementsOf(user, change), ...comment, ...alsoRuns].join('; ')
+    const sql = [...statementsOf(user, change), ...comment, ...alsoRuns]
     const timeoutMs = LOCK_TIMEOUT_MS[change.do === 'lock' ? 'ofLocking' : 'usual']
     await query(withLockTimeout(sql, timeoutMs), [], 'verifier' in change ? change.verifier : undefined)
   } catch (error) {
@@ -111,7 +113,7 @@ async function copySettings(
 ) {
   const resets = reset.map((setting) => resetSetting(username, setting))
   for (const sql of [...resets, ...set.map((setting) => setSetting(username, setting))]) {
-    const rejection = await rejectionOf(query(withLockTimeout(sql)))
+    const rejection = await rejectionOf(query(withLockTimeout([sql])))
     if (rejection instanceof Blocked) throw rejection
   }
 }
@@ -143,7 +145,7 @@ async function revokeGrants(
     `REVOKE ${identifier(role)} FROM ${identifier(member)} GRANTED BY ${identifier(grantor)};`
   const grants = await query<Grant>(GRANTS, [username, roles])
   const own = grants.filter(({ mayRevoke }) => mayRevoke)
-  if (own.length > 0) await query(withLockTimeout(own.map(toRevoke).join(' ')))
+  if (own.length > 0) await query(withLockTimeout(own.map(toRevoke)))
 
   const others = grants.filter(({ mayRevoke }) => !mayRevoke)
   const [first] = others

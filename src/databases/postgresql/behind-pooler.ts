@@ -10,77 +10,84 @@
  *
  * Statement mode allows no BEGIN: see `statement-mode.ts`.
  */
-import type { Client, QueryResult } from 'pg'
+import type { Client } from 'pg'
+import type { Answers, Transport } from '../query-queue.ts'
 import { TRY_LOCK, UNLOCK } from './advisory-locks.ts'
-import { type Statement, sendBetween } from './pipeline.ts'
+import { createPipeline, fitsPipeline, NO_FRAME, type Transaction } from './pipeline.ts'
 
-/** Resolves to several results if the text has several statements. */
-export type Send = (statement: Statement) => Promise<QueryResult | QueryResult[]>
+const textOf = (transaction: Transaction | undefined): string => transaction?.[0]?.text ?? ''
 
 /** It cannot be part of a transaction. It calls no function, so it is safe with any search path. */
-export const CREATES_DATABASE = /^CREATE DATABASE\b/
-const BEGINS_TRANSACTION = /^BEGIN\b/
+export const createsDatabase = ([first]: readonly Transaction[]): boolean =>
+  /^CREATE DATABASE\b/.test(textOf(first))
 
-/** Makes each query wait for the previous one. Callers may overlap their queries, which must run in order and apart. */
-export function oneAtATime(send: Send): Send {
-  let lastInLine: Promise<unknown> = Promise.resolve()
-  return (statement) => {
-    const result = lastInLine.then(() => send(statement))
-    lastInLine = result.catch(() => undefined)
-    return result
+const beginsTransaction = ([first]: readonly Transaction[]): boolean => /^BEGIN\b/.test(textOf(first))
+
+const changesLocks = (transaction: Transaction | undefined): boolean =>
+  [TRY_LOCK, UNLOCK].includes(textOf(transaction))
+
+/** Returns the keys of the locks that the session holds after these queries, if each TRY_LOCK among them succeeds. */
+function locksAfter(locks: readonly string[], queries: readonly Transaction[]): readonly string[] {
+  const held = [...locks]
+  for (const transaction of queries.filter(changesLocks)) {
+    const key = transaction[0]?.values?.join() ?? ''
+    if (textOf(transaction) === TRY_LOCK) held.push(key)
+    else if (held.includes(key)) held.splice(held.indexOf(key), 1)
   }
+  return held
 }
 
 /** `setUp` are the first statements of each transaction. `close` closes the client. */
-export function sendBehindPooler(client: Client, close: () => void, setUp: readonly string[]): Send {
+export function sendBehindPooler(
+  client: Client,
+  close: () => void,
+  setUp: readonly string[],
+): Transport<Transaction> {
+  const sendBatch = createPipeline(client)
   /** The key of each advisory lock that the session holds. */
   let locks: readonly string[] = []
   /** Whether the caller has sent BEGIN, and so decides when the transaction ends. */
   let isCallersTransaction = false
 
   /**
-   * The statements that end a transaction, and begin the next one if there are locks. A separate BEGIN could be canceled,
-   * and the session would then return to the pool with its locks.
+   * The statements that end a transaction and begin the next one. A separate BEGIN could be canceled, and the session would
+   * then return to the pool with its locks.
    */
-  const toEnd = (command: 'COMMIT' | 'ROLLBACK', held = locks): readonly string[] =>
-    held.length > 0 ? [`${command} AND CHAIN`, ...setUp] : [command]
+  const toChain = (command: 'COMMIT' | 'ROLLBACK'): readonly string[] => [`${command} AND CHAIN`, ...setUp]
+  const toEnd = (command: 'COMMIT' | 'ROLLBACK', held: readonly string[]): readonly string[] =>
+    held.length > 0 ? toChain(command) : [command]
 
-  /** A failure closes the client, which may have lost its session. */
-  async function rollBack(): Promise<void> {
-    await client.query(toEnd('ROLLBACK').join('; ')).catch(close)
+  /** Runs each query in its own transaction. The last one ends as if every lock of the batch will be granted. */
+  async function sendAndCommit(batch: readonly Transaction[], before: readonly string[]): Promise<Answers> {
+    const expected = locksAfter(locks, batch)
+    const frame = { before, between: toChain('COMMIT'), after: toEnd('COMMIT', expected) }
+    const { results, error } = await sendBatch(batch, frame)
+    const tookEffect = results.flatMap((rows, index) =>
+      rows.length > 0 || textOf(batch[index]) === UNLOCK ? batch.slice(index, index + 1) : [],
+    )
+    locks = locksAfter(locks, tookEffect)
+
+    // A failed statement may have taken or released its lock. Only closing the session is certain to leave none in it.
+    if (changesLocks(batch[results.length])) close()
+    // A failed rollback closes the client too, because it may have lost its session.
+    else if (error !== undefined || (expected.length > 0 && locks.length === 0))
+      await client.query(toEnd('ROLLBACK', locks).join('; ')).catch(close)
+    return { results, error }
   }
 
-  /** Takes or releases a lock. The transaction ends as if that will succeed. */
-  async function changeLocks(begin: readonly string[], statement: Statement): ReturnType<Send> {
-    const key = statement.values.join()
-    const index = locks.indexOf(key)
-    const expected = statement.text === TRY_LOCK ? [...locks, key] : locks.filter((_, each) => each !== index)
-    const results = await sendBetween(client, begin, statement, toEnd('COMMIT', expected)).catch((error) => {
-      // The statement may have taken effect. Only closing the session is certain to leave no lock in it.
-      close()
-      throw error
-    })
-    if (statement.text === UNLOCK || results.some(({ rows }) => rows.length > 0)) locks = expected
-    else if (locks.length === 0) await rollBack()
-    return results
+  return {
+    send(batch) {
+      const isIdle = client.getTransactionStatus() === 'I'
+      if (isIdle && createsDatabase(batch)) return sendBatch(batch, NO_FRAME)
+      const before = isIdle ? ['BEGIN', ...setUp] : []
+      // Within a transaction, BEGIN only applies its modes, such as READ ONLY.
+      isCallersTransaction = (isCallersTransaction && !isIdle) || beginsTransaction(batch)
+      return isCallersTransaction ? sendBatch(batch, { before, after: [] }) : sendAndCommit(batch, before)
+    },
+    mayFollow(previous, next) {
+      // Ending the batch here returns the session to the pool for a moment, so that the pooler's other clients get a turn.
+      const locksAgain = textOf(previous) === UNLOCK && textOf(next) === TRY_LOCK
+      return !locksAgain && fitsPipeline(previous) && fitsPipeline(next)
+    },
   }
-
-  async function runInTransaction(statement: Statement): ReturnType<Send> {
-    const { text } = statement
-    const isIdle = client.getTransactionStatus() === 'I'
-    if (isIdle && CREATES_DATABASE.test(text)) return client.query(text)
-    const begin = isIdle ? ['BEGIN', ...setUp] : []
-    // Within a transaction, BEGIN only applies its modes, such as READ ONLY.
-    isCallersTransaction = (isCallersTransaction && !isIdle) || BEGINS_TRANSACTION.test(text)
-    if (isCallersTransaction) return sendBetween(client, begin, statement, [])
-    if (text === TRY_LOCK || text === UNLOCK) return changeLocks(begin, statement)
-    try {
-      return await sendBetween(client, begin, statement, toEnd('COMMIT'))
-    } catch (error) {
-      await rollBack()
-      throw error
-    }
-  }
-
-  return oneAtATime(runInTransaction)
 }

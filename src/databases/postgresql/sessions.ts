@@ -1,4 +1,5 @@
 /** Lists and terminates PostgreSQL sessions, and implements the operator's mutexes as advisory locks. */
+import { settleAll } from '../../core/settle.ts'
 import { fingerprint } from '../../core/text.ts'
 import type { Connection, Peer, Session } from '../connection.ts'
 import { TRY_LOCK, UNLOCK } from './advisory-locks.ts'
@@ -48,8 +49,8 @@ export function sessionCalls(query: Query, canHoldLocks: boolean) {
     findSessions: (usernames) => query<Session>(SESSIONS, [usernames]),
     async findPeers({ needsOnlyKnown } = {}) {
       // In the other order, a connection that finishes authenticating between the two queries would be in neither.
-      const starting = needsOnlyKnown ? [] : await query<Peer>(STARTING)
-      return [...starting, ...(await query<Peer>(KNOWN, ['known']))]
+      const starting = needsOnlyKnown ? [] : query<Peer>(STARTING)
+      return (await settleAll([starting, query<Peer>(KNOWN, ['known'])])).flat()
     },
     async terminateSessions(ids) {
       await query('SELECT pg_terminate_backend(pid) FROM unnest($1::int[]) pid', [ids])

@@ -3,8 +3,9 @@
  * The settings therefore travel with each query, in the same implicit transaction.
  */
 import type { Client } from 'pg'
-import { CREATES_DATABASE, oneAtATime, type Send } from './behind-pooler.ts'
-import { sendBetween } from './pipeline.ts'
+import type { Transport } from '../query-queue.ts'
+import { createsDatabase } from './behind-pooler.ts'
+import { createPipeline, type Transaction } from './pipeline.ts'
 
 /** Resolves if the client may keep a transaction open. Otherwise, the pooler disconnects it: see `isStatementModeError`. */
 export async function tryTransaction(client: Client): Promise<void> {
@@ -16,9 +17,10 @@ export const isStatementModeError = (error: unknown): boolean =>
   error instanceof Error && error.message.includes('statement pooling')
 
 /** `setUp` are the first statements of each transaction. */
-export const sendInStatementMode = (client: Client, setUp: readonly string[]): Send =>
-  oneAtATime((statement) =>
-    CREATES_DATABASE.test(statement.text)
-      ? client.query(statement.text)
-      : sendBetween(client, setUp, statement, []),
-  )
+export function sendInStatementMode(client: Client, setUp: readonly string[]): Transport<Transaction> {
+  const sendBatch = createPipeline(client)
+  return {
+    send: (batch) => sendBatch(batch, { before: createsDatabase(batch) ? [] : setUp, after: [] }),
+    mayFollow: () => false,
+  }
+}

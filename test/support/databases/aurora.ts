@@ -63,8 +63,8 @@ function asAuroraInstance(port: number, query: mysqlClient.Query): mysqlClient.Q
 /** Returns the replacement of the operator's MySQL client module, for `vi.mock`. */
 export const withAuroraInstances = (original: typeof mysqlClient): typeof mysqlClient => ({
   ...original,
-  async openClient(endpoint, host) {
-    const client = await original.openClient(endpoint, host)
+  async openClient(endpoint, host, options) {
+    const client = await original.openClient(endpoint, host, options)
     return { ...client, query: asAuroraInstance(host.port, client.query) }
   },
 })

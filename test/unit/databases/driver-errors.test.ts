@@ -4,7 +4,6 @@ import { inspect } from 'node:util'
 import mysql2 from 'mysql2'
 import pg from 'pg'
 import { expect, onTestFinished, test, vi } from 'vitest'
-import { textAt } from '../../../src/core/json.ts'
 import type { Endpoint } from '../../../src/databases/endpoint.ts'
 import { SERVERS } from '../../../src/databases/index.ts'
 import { createScans } from '../../../src/databases/scans.ts'
@@ -26,14 +25,17 @@ function fakeDrivers(fields: object): void {
   const spies = [
     vi.spyOn(pg.Client.prototype, 'connect').mockResolvedValue(undefined as never),
     vi.spyOn(pg.Client.prototype, 'query').mockImplementation(async (query) => {
-      const sql = textAt(query, 'text') ?? ''
+      const sql = String(query)
       const result = { rows: answer(sql, fields) }
       // The first round trip finds no pooler.
       return sql.startsWith('SET TRANSACTION') ? [{ rows: [] }, { rows: [] }, result] : result
     }),
     vi.spyOn(mysql2, 'createConnection').mockImplementation(() => {
-      const client = { end: async () => undefined, query: async (sql: string) => [answer(sql, fields)] }
-      const connection = Object.assign(new EventEmitter(), { promise: () => client })
+      function query(sql: string, callback: (error: unknown, results?: unknown) => void) {
+        const results = async () => sql.split(';\n').map((each) => answer(each, fields))
+        results().then((all) => callback(null, all.length > 1 ? all : all[0]), callback)
+      }
+      const connection = Object.assign(new EventEmitter(), { query, format: mysql2.format, end() {} })
       queueMicrotask(() => connection.emit('connect'))
       return connection as never
     }),

@@ -14,8 +14,8 @@ const SOURCES = [
 const SCRIPTS = ['src/databases/postgresql/scripts.ts', 'src/databases/postgresql/differences/ownership.ts']
 
 const COMMENT = /^\s*(\/\*|\*|\/\/).*/gm
-/** The command is harmless at the end of a string. `ROLLBACK PREPARED` ends another session's transaction. */
-const WITHIN_A_TEXT = /\b(COMMIT|ROLLBACK)\b(?!'| PREPARED)/
+/** The command is harmless at the end of a string. A chained transaction keeps the session, and `ROLLBACK PREPARED` ends another's. */
+const WITHIN_A_TEXT = /\b(COMMIT|ROLLBACK)\b(?!'| AND CHAIN'| PREPARED)/
 
 test('no query continues after a COMMIT or a ROLLBACK', () => {
   const files = globSync(SOURCES, { cwd: ROOT })

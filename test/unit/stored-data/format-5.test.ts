@@ -150,7 +150,8 @@ describe('access levels without marker grants', () => {
       hasDefaults: defaults.some(({ role }) => role === name),
     }))
     const statements: string[] = []
-    async function query(sql: string): Promise<Anything> {
+    async function query(text: string | readonly string[]): Promise<Anything> {
+      const sql = String(text)
       if (sql.includes('json_agg')) return [{ database: { id: '1', owner: owner.name }, roles }]
       if (sql.includes('"hasTables"')) return defaults
       if (sql.includes('"isLockable"'))

@@ -8,7 +8,7 @@ export type Guard = ReturnType<typeof createGuard>
 
 /** Creates the guard for one lease. Once `signal` has fired, each new call except `prepare` throws the signal's reason. */
 export function createGuard(signal: AbortSignal) {
-  const mutexes = new Set<string>()
+  const mutexes: string[] = []
   const answered = Promise.withResolvers<void>()
   const stopped = Promise.withResolvers<void>()
   let running = 0
@@ -48,12 +48,13 @@ export function createGuard(signal: AbortSignal) {
       async tryMutex(name) {
         const answer = await connection.tryMutex(name)
         // 'taken' means that this connection has acquired the lock.
-        if (answer.is === 'taken') mutexes.add(name)
+        if (answer.is === 'taken') mutexes.push(name)
         return answer
       },
       async releaseMutex(name) {
         await connection.releaseMutex(name)
-        mutexes.delete(name)
+        // A mutex that is taken again in the same round trip may be listed twice.
+        mutexes.splice(mutexes.indexOf(name), 1)
       },
     }
     const entries = Object.entries(withMutexes).map(([name, value]) => [
@@ -68,7 +69,7 @@ export function createGuard(signal: AbortSignal) {
     wrap,
     untracked,
     /** The named locks that the connection holds. They must be released before another AccountSet leases it. */
-    mutexes: mutexes as ReadonlySet<string>,
+    mutexes: mutexes as readonly string[],
     /** Resolves when the first call has ended, or there will be none. */
     answered: Promise.race([answered.promise, stopped.promise]),
     /** Resolves when `signal` has fired and no call is running. */

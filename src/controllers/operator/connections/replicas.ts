@@ -1,6 +1,7 @@
 /** Finds the servers behind the names in `server.replicas`, and connects to each. */
 import { lookup } from 'node:dns/promises'
 import { isIPv4 } from 'node:net'
+import { unwrap } from '../../../core/settle.ts'
 import type { Connection } from '../../../databases/connection.ts'
 import type { Endpoint, HostAndPort } from '../../../databases/endpoint.ts'
 import {
@@ -12,6 +13,7 @@ import {
   withTimeout,
 } from '../../../databases/errors.ts'
 import type { Replica } from '../converge/sessions.ts'
+import { coalesce, withSharedReads } from '../converge/together.ts'
 import type { SharedHost } from './hosts.ts'
 import { createLeases, type Lease } from './lease.ts'
 import type { Ticket } from './line.ts'
@@ -141,22 +143,38 @@ function createServer(host: HostAndPort, member: PoolMember) {
     }
     // Remembers an outage, so that the sweep waits for the timeout of a failed replica only once.
     let outage: Outage | undefined
-    const use: Replica['use'] = async (work) => {
+    // The users that a sweep processes together share one lease.
+    const runAll = coalesce(async (all: readonly Work[]) => {
       if (outage !== undefined) throw outage
       try {
-        // This lease may get a new connection, which learns how to terminate sessions only in `checkAdminUser`.
-        const checked = (connection: Connection) => connection.checkAdminUser().then(() => work(connection))
-        // The work stops if the sweep is preempted, because the sweep then loses the user's mutex.
-        return await withConnection(ticket, checked, { signal: sweep.signal })
+        // The work stops if the sweep is preempted, because the sweep then loses the users' mutexes.
+        return await withConnection(ticket, (connection) => runTogether(connection, all), {
+          signal: sweep.signal,
+        })
       } catch (error) {
         if (error instanceof Outage) outage = error
         throw error
       }
-    }
+    })
+    const use: Replica['use'] = async <T>(work: (connection: Connection) => Promise<T>) =>
+      unwrap((await runAll(work)).get(work) as PromiseSettledResult<T>)
     return { name: nameOf(host), ...seen, setbacks: member.shared, use }
   }
 
   return { reach, close: member.leave }
+}
+
+type Work = (connection: Connection) => Promise<unknown>
+
+/** Returns the outcome of each work. Only a `Rejection` is private to its work: any other error concerns the connection. */
+async function runTogether(connection: Connection, all: readonly Work[]) {
+  // This lease may have got a new connection, which learns how to terminate sessions only in `checkAdminUser`.
+  await connection.checkAdminUser()
+  const shared = withSharedReads(connection)
+  const outcomes = await Promise.allSettled(all.map((work) => work(shared)))
+  for (const outcome of outcomes)
+    if (outcome.status === 'rejected' && !(outcome.reason instanceof Rejection)) throw outcome.reason
+  return new Map(all.map((work, index) => [work, outcomes[index]]))
 }
 
 function unreachable(host: HostAndPort, error: unknown): Replica {

@@ -17,7 +17,7 @@ import { Rejection } from '../../../databases/errors.ts'
 import { findUsernameProblem } from '../../../databases/index.ts'
 import type { TeamResult, UserResult } from '../../../databases/results.ts'
 import { ACCESS_LEVELS, type Access, type PrivilegeSpec } from '../../../k8s/crds/account-set.ts'
-import { listDatabases, type SweepInput } from './context.ts'
+import { listDatabases, once, type SweepInput } from './context.ts'
 import type { Report, Task } from './preparation.ts'
 import { rolesOf } from './privileges.ts'
 import { type DesiredState, type Swept, sweepUsers } from './sweep.ts'
@@ -51,11 +51,15 @@ export async function sweepWithAccess(
   const desiredAccess = toDesiredAccess(input, desired)
   if (desiredAccess === undefined) return sweepUsers(input, desired)
 
-  const accessState = await readAccessState(input, desiredAccess, report)
-  const swept = await sweepUsers(input, {
-    users: desired.users.map((user) => resolveAccess(accessState, user)),
-    teams: desired.teams.map((team) => resolveAccess(accessState, team)),
+  const readState = once(() => readAccessState(input, desiredAccess, report))
+  const swept = await sweepUsers(input, desired, async () => {
+    const accessState = await readState()
+    return {
+      users: desired.users.map((user) => resolveAccess(accessState, user)),
+      teams: desired.teams.map((team) => resolveAccess(accessState, team)),
+    }
   })
+  const accessState = await readState()
 
   const users = withLatestPasswords(desired.users, swept)
   const findUser = indexByUser(users)

@@ -9,6 +9,7 @@ import type { Connection } from '../../../databases/connection.ts'
 import { Rejection } from '../../../databases/errors.ts'
 import type { FoundUser } from '../../../databases/found-user.ts'
 import type { Checkpoint, OwnershipMarker } from '../../../databases/ownership-marker.ts'
+import { findUser } from './together.ts'
 
 /** Creates a checkpoint with the primary's replication position, if that is available. Call it after locking the user. */
 export async function createCheckpoint(primary: Connection): Promise<Checkpoint> {
@@ -54,8 +55,7 @@ export async function readReplicaState(
   username: string,
   onPrimary: Revoked,
 ): Promise<ReplicaState> {
-  const readUser = async () => (await replica.findUsers([username])).get(username)
-  const user = await readUser()
+  const user = await findUser(replica, username)
   if (user?.marker && hasCheckpoint(user.marker, onPrimary.marker))
     return user.isLocked || hasPasswordsOf(user.marker, user) ? 'caughtUp' : 'diverged'
   // A replica without markers can still show the password that the primary has set after the revocation.
@@ -64,7 +64,7 @@ export async function readReplicaState(
 
   if (await replica.mayBeBehind(onPrimary.marker.checkpoint?.position)) return 'behind'
   // The replica has nothing left to replay, so its user is final. Read it again, because the first read may be outdated.
-  const settled = await readUser()
+  const settled = await findUser(replica, username)
   if (settled === undefined || settled.isLocked) return 'caughtUp'
   const hasSamePasswords = settled.verifiers && isDeepStrictEqual(settled.verifiers, onPrimary.verifiers)
   return hasSamePasswords ? 'caughtUp' : 'diverged'

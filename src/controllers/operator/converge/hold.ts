@@ -76,10 +76,14 @@ function createEvidence(claim: Claim, input: SweepInput) {
 
     judge(): void {
       evidence.verdict = judgeClaim(claim, endpoint, [...evidence.seen.values()])
-      if (evidence.verdict.is === 'stops') throw toOtherCluster(claim, input, evidence.verdict)
+      evidence.requireNotStopped()
+    },
+    requireNotStopped(): void {
+      if (evidence.verdict?.is === 'stops') throw toOtherCluster(claim, input, evidence.verdict)
     },
     /** Each write follows a read of its user, so a take-over also stops a sweep that is under way. */
     see(markers: ReadonlyMap<string, OwnershipMarker>): void {
+      evidence.requireNotStopped()
       for (const [username, marker] of markers) evidence.seen.set(username, marker)
       const own = evidence.ownHolders()
       if (!own || [...markers.values()].every(({ clusters }) => compareHolders(own, clusters) <= 0)) return
@@ -127,6 +131,8 @@ function watchMarkers(evidence: Evidence, { primary, owner }: SweepInput): Conne
       return rows
     },
     async change(username, change) {
+      // The read of another user may have shown the take-over.
+      evidence.requireNotStopped()
       const clusters = evidence.ownHolders()
       if (!clusters || !('marker' in change)) return primary.change(username, change)
       const marker = { ...change.marker, clusters }
@@ -167,8 +173,8 @@ async function recordEverywhere(evidence: Evidence, { holdMemory, outdated }: Sw
   const { primary } = sweep
   await evidence.readAll()
   for (const [username] of [...evidence.seen].filter(([, marker]) => evidence.lacksHolders(marker))) {
-    const write = withMutex(sweep, username, async () => {
-      const marker = (await primary.findUsers([username])).get(username)?.marker
+    const write = withMutex(sweep, username, async ({ found }) => {
+      const marker = (await found)?.marker
       if (marker && evidence.lacksHolders(marker))
         await primary.change(username, { do: 'writeMarker', marker })
     })

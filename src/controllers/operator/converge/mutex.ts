@@ -1,7 +1,9 @@
 /** The lock in the database that keeps two operators from changing one user at the same time. */
 import type { Connection, MutexAnswer } from '../../../databases/connection.ts'
 import { Rejection } from '../../../databases/errors.ts'
+import type { FoundUser } from '../../../databases/found-user.ts'
 import type { Sweep } from './context.ts'
+import { findUser, sendAhead } from './together.ts'
 import { waitUntil } from './waits.ts'
 
 /**
@@ -17,11 +19,25 @@ export interface Mutex {
    * may then change the user at the same time.
    */
   readonly isHeld: boolean
+  /** The user, as read right after the last attempt to take the mutex. Undefined if it does not exist. */
+  readonly found: Promise<FoundUser | undefined>
   /** Releases the mutex, runs `work`, and takes the mutex again. Another operator may have changed the user by then. */
   readonly without: <T>(work: () => Promise<T>) => Promise<T>
 }
 
 type Work<T> = (mutex: Mutex) => Promise<T>
+
+interface Attempt extends Pick<Mutex, 'found'> {
+  readonly answer: MutexAnswer
+}
+
+/** Tries to take the mutex, and then reads the user in the same round trip. */
+async function attempt(connection: Connection, username: string): Promise<Attempt> {
+  const answering = connection.tryMutex(username)
+  const found = findUser(connection, username)
+  sendAhead(found)
+  return { answer: await answering, found }
+}
 
 /**
  * Runs `work` under the user's mutex. Waits for another operator, terminates an abandoned holder, and throws a `Rejection`
@@ -36,13 +52,14 @@ export async function withMutex<T>(sweep: Sweep, username: string, work: Work<T>
 
 /** Runs `work` immediately: under the user's mutex if that is free, and otherwise without it. */
 export const withMutexIfFree = <T>(connection: Connection, username: string, work: Work<T>): Promise<T> =>
-  runAndRelease(connection, username, () => connection.tryMutex(username), work)
+  runAndRelease(connection, username, () => attempt(connection, username), work)
 
-async function waitForMutex(sweep: Sweep, username: string): Promise<MutexAnswer> {
+async function waitForMutex(sweep: Sweep, username: string): Promise<Attempt> {
   const connection = sweep.primary
-  let answer: MutexAnswer = { is: 'held' }
+  let last: Attempt | undefined
   const isFree = await waitUntil(async () => {
-    answer = await connection.tryMutex(username)
+    last = await attempt(connection, username)
+    const { answer } = last
     if (answer.is !== 'held') return true
     // `held` means that another connection of the admin user has the mutex. `by` is that connection, if it is known.
     if (answer.by && answer.by.silentSeconds >= ABANDONED_SECONDS) {
@@ -53,39 +70,39 @@ async function waitForMutex(sweep: Sweep, username: string): Promise<MutexAnswer
     }
     return false
   })
-  if (!isFree)
+  if (!isFree || last === undefined)
     throw new Rejection('Pending', 'Another operator is changing this user. This one will try again.')
-  return answer
+  return last
 }
 
 async function runAndRelease<T>(
   connection: Connection,
   username: string,
-  tryToTake: () => Promise<MutexAnswer>,
+  tryToTake: () => Promise<Attempt>,
   work: Work<T>,
 ): Promise<T> {
-  const mutex = { isHeld: false, without }
-  async function take(): Promise<void> {
-    mutex.isHeld = (await tryToTake()).is === 'taken'
+  async function take(): Promise<Omit<Mutex, 'without'>> {
+    const { answer, found } = await tryToTake()
+    return { isHeld: answer.is === 'taken', found }
   }
-  async function release(): Promise<void> {
-    if (!mutex.isHeld) return
+  function release(): void {
+    // If the release fails, the lease closes the connection when it ends.
+    if (mutex.isHeld) sendAhead(connection.releaseMutex(username))
     mutex.isHeld = false
-    await connection.releaseMutex(username)
   }
   async function without<Result>(aside: () => Promise<Result>): Promise<Result> {
-    await release()
+    release()
     const result = await aside()
-    await take()
+    Object.assign(mutex, await take())
     return result
   }
 
-  await take()
+  const mutex = { ...(await take()), without }
   // After any other error the connection is closed, which releases the lock.
-  const result = await work(mutex).catch(async (error: unknown) => {
-    if (error instanceof Rejection) await release()
+  const result = await work(mutex).catch((error: unknown) => {
+    if (error instanceof Rejection) release()
     throw error
   })
-  await release()
+  release()
   return result
 }

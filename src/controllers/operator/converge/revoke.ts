@@ -4,6 +4,7 @@ import { isDeepStrictEqual } from 'node:util'
 import { withOthers } from '../../../core/lists.ts'
 import type { MakeRoom } from '../../../databases/connection.ts'
 import { Rejection, rejectionOf } from '../../../databases/errors.ts'
+import type { FoundUser } from '../../../databases/found-user.ts'
 import type { OwnershipMarker } from '../../../databases/ownership-marker.ts'
 import { createCheckpoint } from './checkpoint.ts'
 import type { Sweep } from './context.ts'
@@ -11,6 +12,7 @@ import { changeDespiteSessions } from './lock.ts'
 import type { Mutex } from './mutex.ts'
 import type { Finish } from './plan-types.ts'
 import { type Replica, terminateAllSessions } from './sessions.ts'
+import { findUser } from './together.ts'
 
 /** The user has changed while its mutex was released, so the plan is outdated. */
 class Overtaken extends Error {}
@@ -68,17 +70,18 @@ async function removeAccess(sweep: Sweep, username: string, step: Finish, makeRo
  * user is locked. The revocation continues only if no other operator has finished it or unlocked the user meanwhile.
  */
 function createMakeRoom({ primary }: Sweep, mutex: Mutex, username: string): MakeRoom {
-  async function readState() {
-    const found = (await primary.findUsers([username])).get(username)
-    // Each attempt gives an undated revocation a new date, so two operators would keep overtaking each other.
-    return { isLocked: found?.isLocked, ...found?.marker, revocations: undefined }
-  }
+  // Each attempt gives an undated revocation a new date, so two operators would keep overtaking each other.
+  const stateOf = (found?: FoundUser) => ({
+    isLocked: found?.isLocked,
+    ...found?.marker,
+    revocations: undefined,
+  })
   let before: object | undefined
   return async (work) => {
     if (!primary.locksReserveConnection || !mutex.isHeld) return work()
-    before ??= await readState()
+    before ??= stateOf(await findUser(primary, username))
     const result = await mutex.without(work)
-    if (!isDeepStrictEqual(await readState(), before)) throw new Overtaken()
+    if (!isDeepStrictEqual(stateOf(await mutex.found), before)) throw new Overtaken()
     return result
   }
 }

@@ -4,6 +4,7 @@
  * follow-up on unchecked replicas (`unchecked-replicas.ts`) write outside this loop.
  */
 import { isDeepStrictEqual } from 'node:util'
+import { settleAll } from '../../../core/settle.ts'
 import { type DesiredUser, isRevoked } from '../../../databases/desired-user.ts'
 import { Rejection, rejectionOf } from '../../../databases/errors.ts'
 import type { FoundUser } from '../../../databases/found-user.ts'
@@ -14,8 +15,9 @@ import { plan } from './plan.ts'
 import type { Plan, UserStep } from './plan-types.ts'
 import type { Planned } from './repairs.ts'
 import { finishRevoke } from './revoke.ts'
-import { settleAll, snapshotSessions } from './sessions.ts'
+import { snapshotSessions } from './sessions.ts'
 import { withoutStalePasswords } from './stale-passwords.ts'
+import { findUser } from './together.ts'
 
 /** What a sweep knows about one user. Each phase passes it on to the next. */
 export interface SweptUser {
@@ -58,21 +60,21 @@ async function runRounds(sweep: Sweep, latest: Latest, mutex: Mutex): Promise<Sw
   let privilegesRejection: Rejection | undefined
   let privilegesRounds = 0
   let hasSessions = false
+  let hasFinishedRevoke = false
 
-  async function readUser(): Promise<void> {
+  async function readUser(round: number): Promise<void> {
     const hasExisted = latest.found !== undefined
-    latest.found = (await primary.findUsers([username])).get(username)
+    latest.found = await (round === 0 ? mutex.found : findUser(primary, username))
     // The sweep has followed only the renames that happened before it began.
     if (hasExisted && !latest.found && primary.followRenames)
       await rejectionOf(primary.followRenames(owner, [username]))
-    // Never set a password that the admin user could not revoke. The check runs while the Secret is read, and adds no
-    // latency.
+    // Never set a password that the admin user could not revoke.
     await sweep.checkAdminUser()
   }
   async function readSecret(): Promise<void> {
     latest.desired = await reread(latest.desired, REREAD_MS)
   }
-  async function planNext(round: number): Promise<Plan> {
+  async function planNext(round: number, sessions?: Promise<boolean>): Promise<Plan> {
     // A user that this sweep has just locked keeps its password and sessions, so its revocation must run even if the marker
     // records it as finished. If the marker has changed since the lock, another operator replica has taken over.
     const isUntouched =
@@ -81,7 +83,8 @@ async function runRounds(sweep: Sweep, latest: Latest, mutex: Mutex): Promise<Sw
       isDeepStrictEqual(latest.found?.marker, justLocked.get(username))
     const now = sweep.now()
     const mustFinish = isUntouched && isRevoked(withoutStalePasswords({ ...latest, now }))
-    hasSessions = mustFinish || (await hasSessionsToTerminate(sweep, latest))
+    hasSessions =
+      mustFinish || (seemsRevoked(latest) && (await (sessions ?? hasSessionsToTerminate(sweep, username))))
     return plan({
       server,
       owner,
@@ -96,8 +99,11 @@ async function runRounds(sweep: Sweep, latest: Latest, mutex: Mutex): Promise<Sw
     // With the mutex, later rounds reread the Secret only if `dependsOnSecret`. Without it, another operator may have
     // applied a newer Secret meanwhile.
     const needsSecret = round === 0 || !mutex.isHeld
-    await (needsSecret ? settleAll([readUser(), readSecret()]) : readUser())
-    let next = await planNext(round)
+    const reading = readUser(round)
+    // After a revocation, the plan will ask for the sessions, which can share the round trip of the user.
+    const sessions = hasFinishedRevoke ? hasSessionsToTerminate(sweep, username) : undefined
+    await settleAll([reading, needsSecret && readSecret(), sessions])
+    let next = await planNext(round, sessions)
     if (!needsSecret && dependsOnSecret(next, latest.found)) {
       await readSecret()
       next = await planNext(round)
@@ -113,6 +119,7 @@ async function runRounds(sweep: Sweep, latest: Latest, mutex: Mutex): Promise<Sw
     try {
       if (next.isForPrivileges && ++privilegesRounds > 2)
         throw new Rejection('Failed', PRIVILEGES_DO_NOT_STAY)
+      hasFinishedRevoke = isRevoked(latest.desired) && next.steps.at(-1)?.do === 'finishRevoke'
       await runSteps(sweep, mutex, planned)
     } catch (error) {
       if (!(next.isForPrivileges && error instanceof Rejection)) throw error
@@ -132,14 +139,18 @@ function dependsOnSecret({ steps, isForPrivileges }: Plan, found: FoundUser | un
   return steps.length > 0 && !isHarmless
 }
 
-/** Whether a user whose revocation seems finished still has sessions that the admin user can terminate. */
-async function hasSessionsToTerminate(sweep: Sweep, { desired, found }: Latest): Promise<boolean> {
+/** Whether the user's revocation seems finished. */
+function seemsRevoked({ desired, found }: Latest): boolean {
   const { password } = desired
   const isRecorded = password.is === 'revoked' ? found?.marker?.revokeId === password.id : found?.isLocked
   const staysDropped = found === undefined && desired.mayStayDropped
-  const seemsDone = isRevoked(desired) && (isRecorded || staysDropped)
-  if (!seemsDone || !(await sweep.checkAdminUser()).canTerminateSessions) return false
-  return (await snapshotSessions(sweep, [desired.username])).sessions.length > 0
+  return isRevoked(desired) && Boolean(isRecorded || staysDropped)
+}
+
+/** Whether the user has sessions that the admin user can terminate. */
+async function hasSessionsToTerminate(sweep: Sweep, username: string): Promise<boolean> {
+  if (!(await sweep.checkAdminUser()).canTerminateSessions) return false
+  return (await snapshotSessions(sweep, [username])).sessions.length > 0
 }
 
 const PRIVILEGES_DO_NOT_STAY =

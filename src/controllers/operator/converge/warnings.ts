@@ -4,6 +4,7 @@
  */
 
 import { CONFIRM_ADVICE } from '../../../core/confirmation.ts'
+import { settleAll } from '../../../core/settle.ts'
 import { countOf } from '../../../core/text.ts'
 import { isOwnDatabase, warnOfDatabaseName } from '../../../databases/access.ts'
 import { warnOfBroadRole } from '../../../databases/broad-roles.ts'
@@ -58,8 +59,11 @@ export async function readServerFacts(
   const roleNames = [...new Set(withUsablePrivileges.flatMap(rolesOf))]
   const usernames = users.map((user) => user.username)
   const comparisons = [...pairs.values()].map((pair) => toComparison(server, pair))
-  const roles = roleNames.length > 0 ? await primary.findRoles(roleNames) : []
-  const survey = await primary.survey(server.database, usernames, requestDefiners(users), comparisons)
+  const [roles, survey, teamWarnings = []] = await settleAll([
+    roleNames.length > 0 ? primary.findRoles(roleNames) : [],
+    primary.survey(server.database, usernames, requestDefiners(users), comparisons),
+    teams.length > 0 ? primary.warnOfTeams?.() : [],
+  ])
   const replicas = await sweep.replicas()
   return {
     server,
@@ -70,7 +74,7 @@ export async function readServerFacts(
     replicas,
     unlistedReplicas: sweep.hasOnlyIdleReplicas ? 0 : Math.max(survey.otherServers - replicas.length, 0),
     canTerminateSessions: (await sweep.checkAdminUser()).canTerminateSessions,
-    teamWarnings: teams.length > 0 ? ((await primary.warnOfTeams?.()) ?? []) : [],
+    teamWarnings,
     jobs: await findJobs(sweep, [...users, ...teams], roles),
     certificateWarnings: sweep.checkCertificates({
       primary: primary.certificates,

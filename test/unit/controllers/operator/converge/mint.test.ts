@@ -43,7 +43,7 @@ function open(overrides: Partial<Connection> = {}) {
   return { server, calls, mint }
 }
 
-test('under the mutex, the server is checked while the Secret is read, and the write is checked afterwards', async () => {
+test('under the mutex, the user and the Secret are read again, and the write is checked afterwards', async () => {
   const { calls, mint } = open()
   const answer = Promise.withResolvers<void>()
   function reread() {
@@ -51,14 +51,10 @@ test('under the mutex, the server is checked while the Secret is read, and the w
     return answer.promise.then(holding(MINTED))
   }
   const reconciling = mint({ reread })
-  await expect.poll(() => calls).toContain('checkAdminUser')
+  await expect.poll(() => calls.length).toBe(6)
   expect(calls.splice(0)).toEqual([
-    'requireWritable',
-    'findUsers',
-    'tryMutex',
-    'findUsers',
-    'reread',
-    'checkAdminUser',
+    ...['requireWritable', 'checkAdminUser', 'findUsers'],
+    ...['tryMutex', 'reread', 'findUsers'],
   ])
   answer.resolve()
   expect(await reconciling).toMatchObject({ results: [{ state: 'Applied' }] })
@@ -111,7 +107,8 @@ test('checks the admin user before terminating the session of a dead operator th
   const answers: MutexAnswer[] = [{ is: 'held', by: { id: 7, silentSeconds: 60 } }]
   const { calls, mint } = open({ tryMutex: async () => answers.pop() ?? { is: 'taken' } })
   expect(await mint()).toMatchObject({ results: [{ state: 'Applied' }] })
-  expect(calls.slice(2, 6)).toEqual(['tryMutex', 'checkAdminUser', 'terminateSessions', 'tryMutex'])
+  const relevant = calls.filter((call) => ['checkAdminUser', 'tryMutex', 'terminateSessions'].includes(call))
+  expect(relevant).toEqual(['checkAdminUser', 'tryMutex', 'terminateSessions', 'tryMutex'])
 })
 
 test('where there is no mutex, the Secret is read again after the write', async () => {
@@ -157,10 +154,10 @@ test("a team adds no call before an account's statement", async () => {
   await world.reconcile()
   expect(world.db.calls.slice(0, 6)).toEqual([
     'requireWritable',
+    'checkAdminUser',
     'findUsers',
     'tryMutex',
     'findUsers',
-    'checkAdminUser',
     'change',
   ])
 })
