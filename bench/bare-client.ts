@@ -11,20 +11,19 @@ interface BareOptions {
   readonly host?: string
 }
 
-/** Returns the response body. Rejects unless the status is 2xx. */
+/** Returns the response body. Rejects unless the status is 2xx. `token` replaces the client's own for this request. */
 // biome-ignore lint/suspicious/noExplicitAny: nothing is checked here, on purpose
-export type BareSend = (method: string, path: string, body?: object) => Promise<any>
+export type BareSend = (method: string, path: string, body?: object, token?: string) => Promise<any>
 
 /** A minimal JSON client: one keep-alive agent, a bearer token, no checks. */
 export function createBareClient({ url, ca, token, host }: BareOptions): BareSend {
   const isSecure = url.startsWith('https:')
   const { Agent, request } = isSecure ? https : http
   const agent = new Agent({ keepAlive: true, ...(isSecure && ca !== undefined ? { ca } : {}) })
-  const authorization = `Bearer ${token}`
-  return (method, path, body) => {
+  return (method, path, body, bearer = token) => {
     const text = body === undefined ? '' : JSON.stringify(body)
     const headers = {
-      authorization,
+      authorization: `Bearer ${bearer}`,
       ...(host && { host }),
       'content-type': method === 'PATCH' ? 'application/merge-patch+json' : 'application/json',
       'content-length': Buffer.byteLength(text),

@@ -100,7 +100,9 @@ async function describeMachine(): Promise<string> {
   const programs = await Promise.all([
     version('kube-apiserver'),
     version('etcd'),
-    ...(results.has('pods') || results.has('standalone') ? [version('vault')] : []),
+    ...(['standalone', 'sets', 'pods', 'confirmed'].some((row) => results.has(row))
+      ? [version('vault')]
+      : []),
   ])
   const commit = await output('git', 'describe', '--always', '--dirty', '--exclude=*').catch(() => '')
   const machine = `${availableParallelism()} cores of ${cpus()[0]?.model.trim()} (load before: ${load.toFixed(1)})`

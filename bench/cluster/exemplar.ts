@@ -43,8 +43,12 @@ const ROLES = `
   FROM pg_authid r WHERE rolname LIKE 'exemplar%'`
 
 /** With the Secrets `admin` and `ca`. */
-export async function createNamespace({ admin, serverOf }: Cluster, namespace: string): Promise<void> {
-  const { engine, username, password, host, port, database, tls } = serverOf(namespace).endpoint
+export async function createNamespace(
+  { admin, serverOf }: Cluster,
+  namespace: string,
+  port = serverOf(namespace).endpoint.port,
+): Promise<void> {
+  const { engine, username, password, host, database, tls } = serverOf(namespace).endpoint
   await admin.create('/api/v1/namespaces', { metadata: { name: namespace } })
   const secrets = {
     admin: { uri: `${engine}://${username}:${password}@${host}:${port}/${database}` },

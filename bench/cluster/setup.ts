@@ -23,17 +23,20 @@ type DatabaseServer = Awaited<ReturnType<typeof startPostgresql>>
 
 export type Cluster = Awaited<ReturnType<typeof startCluster>>
 
-/** Starts an empty cluster with room for this many AccountSets. By default, each namespace has its own server. */
+/**
+ * Starts an empty cluster with room for this many AccountSets. By default, each namespace has its own server, and the audit
+ * log has only the requests of the components, as `startTally` requires.
+ */
 export async function startCluster(
   { atEnd }: Pick<Bench, 'atEnd'>,
   label: string,
   setCount: number,
-  { hasOneServer = false } = {},
+  { hasOneServer = false, auditsEveryone = false } = {},
 ) {
   const folder = await mkdtemp(join(tmpdir(), 'mintonce-bench-audit.'))
   const plane = await startControlPlane({
     isPlain: true,
-    apiServerFlags: await prepareAudit(folder),
+    apiServerFlags: auditsEveryone ? [] : await prepareAudit(folder),
     controllerManagerFlags: ['--enable-garbage-collector=false'],
   }).finally(() => rm(folder, { recursive: true }))
   atEnd(plane.stop)

@@ -6,14 +6,10 @@ import { type AccountSetPlace, setsIn } from '../../test/support/control-plane/a
 import { GROUP } from '../../test/support/control-plane/aggregated.ts'
 import { type Bench, forEach, numbered, until } from '../measure.ts'
 
+type Place = Pick<AccountSetPlace, 'admin' | 'plane'>
+
 /** Makes an AccountSet with one team, whose people have each minted once. Returns a mint by the next of them. */
-export async function createTeam(
-  bench: Bench,
-  place: AccountSetPlace,
-  namespace: string,
-  size: number,
-  group = GROUP,
-) {
+export async function createTeam(bench: Bench, place: Place, namespace: string, size: number, group = GROUP) {
   bench.doing(`creating a team of ${size}`)
   const set = `of-${size}`
   await place.admin.create(setsIn(namespace), {
@@ -50,7 +46,7 @@ export async function createTeam(
   }
 }
 
-export function clientOf({ plane }: AccountSetPlace, person: string, group: string) {
+export function clientOf({ plane }: Place, person: string, group: string) {
   const fetch = (request: Request) => {
     request.headers.set('Impersonate-User', person)
     request.headers.set('Impersonate-Group', 'system:masters')

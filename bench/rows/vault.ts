@@ -10,6 +10,7 @@ import { installEngines } from '../../test/support/tools/debian.ts'
 import { program } from '../../test/support/tools/programs.ts'
 import { createBareClient } from '../bare-client.ts'
 import { type Bench, inPairs } from '../measure.ts'
+import { configureDatabase } from '../vault-database.ts'
 
 export interface Login {
   readonly username: string
@@ -75,17 +76,7 @@ async function startVault(
     await send('POST', '/v1/sys/mounts/database', { type: 'database' })
     return send
   })
-  await vault('POST', '/v1/database/config/orders', {
-    plugin_name: 'postgresql-database-plugin',
-    connection_url: `postgresql://${admin}:${token}@${host}/app`,
-    allowed_roles: 'web',
-  })
-  await vault('POST', '/v1/database/roles/web', {
-    db_name: 'orders',
-    creation_statements: `create user "{{name}}" password '{{password}}' in role app`,
-    // By default, Vault leaves sessions open. These statements do what an AccountSet does.
-    revocation_statements: `alter user "{{name}}" nologin; select pg_terminate_backend(pid) from pg_stat_activity where usename = '{{name}}'`,
-  })
+  await configureDatabase(vault, `postgresql://${admin}:${token}@${host}/app`, ['web'])
   return {
     async issue(): Promise<Login & { readonly revoke: () => Promise<unknown> }> {
       const { data, lease_id } = await vault('GET', '/v1/database/creds/web')
