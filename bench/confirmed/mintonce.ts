@@ -1,4 +1,5 @@
 /** mintonce's side of the work: an AccountSet, whose accounts are used in turn. */
+import { findApplied } from '../../src/client/applied.ts'
 import { forEachLimited } from '../../src/core/concurrency.ts'
 import { accountSetsPath } from '../../src/k8s/client/paths.ts'
 import { ACCOUNT_SET_API_VERSION } from '../../src/k8s/crds/account-set.ts'
@@ -18,7 +19,7 @@ async function createSet({ cluster: { admin, plane } }: Site, set: string, names
     metadata: { name: set },
     spec: {
       server: { engine: 'postgresql', adminSecret: 'admin', tls: { caSecret: 'ca' } },
-      accounts: names.map((name) => ({ name, username: `${set}_${name}`, role: 'app' })),
+      accounts: names.map((name) => ({ name, role: 'app' })),
     },
   })
   const wait = ['wait', '--for=condition=Ready', '--timeout=2m', '-n', NAMESPACE, `accountset/${set}`]
@@ -30,7 +31,9 @@ async function createSet({ cluster: { admin, plane } }: Site, set: string, names
 export async function prepareMintonce(bench: Bench, site: Site, size: number) {
   bench.doing(`creating ${size} accounts`)
   const { cluster, server, token, runPlugin } = site
-  const [set, accounts] = [`of${size}`, numbered('account', size)]
+  const set = `of${size}`
+  // Each name is also a username, on a server that the AccountSets share.
+  const accounts = numbered(`${set}-user`, size)
   await createSet(site, set, accounts)
   const send = createBareClient({ url: cluster.plane.url, ca: cluster.plane.ca, token })
   let turn = 0
@@ -59,7 +62,7 @@ export async function prepareMintonce(bench: Bench, site: Site, size: number) {
       const account = nextAccount()
       const { code, stdout, stderr } = await runPlugin('mint', `${set}.${account}`, '-o', 'password')
       if (code !== 0) throw new Error(`kubectl mint ended with ${code}: ${stderr}`)
-      return { username: `${set}_${account}`, password: stdout.trim() }
+      return { username: account, password: stdout.trim() }
     },
     async mintMany(count) {
       const chosen = accounts.slice(0, count)
@@ -67,18 +70,14 @@ export async function prepareMintonce(bench: Bench, site: Site, size: number) {
     },
   }
 
-  /** Times a mint request that does not wait. It then waits for the operator, which would delay the next sample. */
+  /** Times a mint request that does not wait. It then waits for the operator, whose work would delay the next sample. */
   async function timeStoredMint(): Promise<number> {
-    const path = `${CREDENTIALS}/${set}.${nextAccount()}/mint`
+    const path = `${CREDENTIALS}/${set}.${nextAccount()}`
     const start = performance.now()
-    const { status } = await send('POST', path, {})
+    const { status } = await send('POST', `${path}/mint`, {})
     const ms = performance.now() - start
-    await until('a stored password works', () =>
-      query(server, status).then(
-        () => true,
-        () => false,
-      ),
-    )
+    await until('a mint is applied', async () => findApplied(await send('GET', path))?.status === 'True')
+    await query(server, status)
     return ms
   }
 

@@ -25,6 +25,8 @@ export async function startSite(bench: Bench, build: Build) {
     PATH: [join(ROOT, 'bin'), dirname(binaries.kubectl), process.env.PATH].join(delimiter),
     HOME: folder,
     TMPDIR: folder,
+    // With this variable, Node parses all of its root certificates at startup.
+    NODE_EXTRA_CA_CERTS: '',
     KUBECONFIG: await kubeconfig(join(folder, 'caller.kubeconfig'), {
       cluster: { server: url, 'certificate-authority': caFile },
       user: { token },

@@ -34,7 +34,7 @@ function stepsOf(job: string): readonly Step[] {
     case 'readme':
       return []
     case 'processes':
-      return onlyInFullRun(...CONTROL_PLANE, ...DATABASES, lastRelease)
+      return onlyInFullRun(...CONTROL_PLANE, ...DATABASES, lastRelease, () => program('vault'))
     case 'released-builds':
       return [...CONTROL_PLANE, ...DATABASES, lastRelease]
     case 'control-plane':
