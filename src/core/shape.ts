@@ -25,7 +25,10 @@ function conform(shape: Shape, value: unknown): unknown {
   if (shape === Number) return typeof value === 'number' ? value : undefined
   if (shape === Object) return isObject(value) ? value : {}
   if (Array.isArray(shape)) return Array.isArray(value) ? value.map((item) => conform(shape[0], item)) : []
-  return Object.fromEntries(Object.entries(shape).map(([key, part]) => [key, conform(part, own(value, key))]))
+  // A loop is several times faster than `Object.fromEntries`, and every change of an AccountSet comes through here.
+  const fields: Record<string, unknown> = {}
+  for (const [key, part] of Object.entries(shape)) fields[key] = conform(part, own(value, key))
+  return fields
 }
 
 /**

@@ -35,7 +35,7 @@ const KIND = { apiVersion: ACCOUNT_SET_API_VERSION, kind: 'AccountSet', plural: 
 
 /**
  * The fields to read from an AccountSet. It omits the lists that no verdict depends on, because requests wait for the
- * read.
+ * read. For the same reason, a row of `users` is read only when a verdict needs it.
  */
 const ACCOUNT_SET = {
   metadata: NAMED,
@@ -45,7 +45,7 @@ const ACCOUNT_SET = {
     teams: [NAMED],
   },
   status: {
-    users: [USER_STATUS],
+    users: [Object],
     teams: [TEAM_STATUS],
     replicas: REPLICAS_STATUS,
     conditions: [ACCOUNT_SET_CONDITION],
@@ -76,7 +76,7 @@ const readAccountSet = oncePerObject((object) => {
     ...spec.server,
     listedSecrets: new Set(listed.map(({ credential }) => `${credential}.account`)),
     replicas: status.replicas,
-    users: new Map(status.users.map((user) => [`${user.credential}.account`, user])),
+    users: new Map(status.users.map((user) => [`${textAt(user, 'credential')}.account`, user])),
     teams: new Map(status.teams.map((team) => [team.credential, indexTeam(team)])),
     outage: isOutage ? ready.message : undefined,
   }
@@ -179,8 +179,13 @@ function judgeAbsent(stored: Stored, isCertain: boolean): EngineVerdict {
 
 type Status = ReturnType<typeof readAccountSet>
 
-const findUser = ({ users, teams }: Status, stored: Stored): User | undefined =>
-  stored.team === undefined ? users.get(stored.secretName) : findInTeam(teams.get(stored.team), stored)
+const readUser = oncePerObject((row) => read(USER_STATUS, row))
+
+function findUser({ users, teams }: Status, stored: Stored): User | undefined {
+  if (stored.team !== undefined) return findInTeam(teams.get(stored.team), stored)
+  const row = users.get(stored.secretName)
+  return row && readUser(row)
+}
 
 function judgeStatus(who: string, found: Status, stored: Stored): EngineVerdict {
   const user = findUser(found, stored)
