@@ -277,10 +277,11 @@ function awaitEngine(
   written: StoredSecret,
   until: number,
 ): Promise<WaitResult> {
-  const { signal, abort } = timeLimit(Math.max(0, until - services.deps.now()), c.env.stopping)
+  const { stopping } = c.env
+  const { signal, abort } = timeLimit(Math.max(0, until - services.deps.now()), stopping)
   c.req.raw.signal.addEventListener('abort', abort)
   if (c.req.raw.signal.aborted) abort()
-  return services.wait(written, { user: c.get('caller').username, until, signal }).finally(abort)
+  return services.wait(written, { user: c.get('caller').username, until, signal, stopping }).finally(abort)
 }
 
 async function readRequest(

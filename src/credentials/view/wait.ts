@@ -6,9 +6,9 @@ import type { Applied, Checked, Engines } from '../../engines/applied.ts'
 import type { Stored } from '../../engines/engine.ts'
 import type { Kube } from '../../k8s/kube.ts'
 import type { StoredSecret } from '../../k8s/objects.ts'
-import { changes } from '../../k8s/watch.ts'
-import { ACCOUNT_SELECTOR, readCredential } from './view.ts'
+import { readCredential } from './view.ts'
 import { FREQUENT, SPARING } from './wait-pace.ts'
+import { isNewer, type Lifetime, shareWatches } from './wait-watches.ts'
 
 interface Options extends Pick<Deps, 'now'>, Partial<Pick<Deps, 'metrics'>> {
   readonly kube: Pick<Kube, 'getSecret' | 'watchSecrets'>
@@ -24,10 +24,12 @@ export type WaitResult = Pick<Checked<object>, 'applied' | 'obstacle' | 'report'
  * Waits until the engine has applied a write, and returns its last report. Never rejects, because the password must
  * reach the user. The calling code must fire `signal` at `until`, and also when the wait has ended.
  */
-export type Wait = (
-  written: StoredSecret,
-  caller: { readonly user: string; readonly until: number; readonly signal: AbortSignal },
-) => Promise<WaitResult>
+export type Wait = (written: StoredSecret, caller: Caller) => Promise<WaitResult>
+
+interface Caller extends Lifetime {
+  readonly user: string
+  readonly until: number
+}
 
 interface Written extends Stored {
   /**
@@ -62,14 +64,15 @@ const UNLISTED = condition('Unknown', 'NotReported', 'the Secret no longer decla
 export function createWait({ kube, engines, now, metrics, maxWaits, canShareWatches }: Options): Wait {
   const quota = createQuota({ count: maxWaits, bytes: 0 }, now)
   metrics?.trackOpen('waits', quota.count)
-  const watchSecret = shareSecretWatches(kube)
+  const listen = shareWatches({ kube, engines, now })
   const pace = canShareWatches ? FREQUENT : SPARING
 
   /**
    * Tracks the current version of the written Secret, because operators report its version, which also changes with its
-   * metadata.
+   * metadata. Calls `onChange` when the Secret or an engine's object changes.
    */
-  function track(written: Written, onChange: () => void, signal: AbortSignal) {
+  function track(written: Written, onChange: () => void, lifetime: Lifetime) {
+    const { signal } = lifetime
     let stored: Stored | undefined = written
     function update(secret: StoredSecret | undefined): void {
       if (!stored) return
@@ -77,7 +80,8 @@ export function createWait({ kube, engines, now, metrics, maxWaits, canShareWatc
       stored = secret && readCredential(secret)?.stored
       onChange()
     }
-    const watch = canShareWatches ? watchSecret(written, update, signal) : { isLive: false, version: 0n }
+    const listener = { written, onSecret: update, onEngineChange: onChange }
+    const watch = canShareWatches ? listen(listener, lifetime) : { isLive: false, version: 0n }
     let readAt = watch.version > BigInt(written.resourceVersion) ? 0 : now()
     const interval = () =>
       watch.isLive ? quota.count() * REREAD_MS.watched : (quota.count() - 1) * REREAD_MS.unwatched
@@ -111,14 +115,10 @@ export function createWait({ kube, engines, now, metrics, maxWaits, canShareWatc
     return { applied, obstacle, report, isOver: isFinal || !isUnsettled(applied) }
   }
 
-  async function* conditions(
-    written: Written,
-    until: number,
-    signal: AbortSignal,
-  ): AsyncGenerator<WaitResult> {
+  async function* conditions(written: Written, caller: Caller): AsyncGenerator<WaitResult> {
+    const { until, signal } = caller
     const alarm = createAlarm()
-    const secret = track(written, alarm.ring, signal)
-    engines.follow(written.namespace, alarm.ring, signal)
+    const secret = track(written, alarm.ring, caller)
     for (let index = 0; !signal.aborted; index += 1) {
       const round = () => ({ index, waits: quota.count(), leftMs: until - now() })
       let seen = await check(await secret.current(), pace.maxAgeMs(round()))
@@ -132,7 +132,8 @@ export function createWait({ kube, engines, now, metrics, maxWaits, canShareWatc
     }
   }
 
-  return async (secret, { user, until, signal }) => {
+  return async (secret, caller) => {
+    const { user, until, signal } = caller
     const credential = readCredential(secret)
     if (!credential) return { applied: UNLISTED }
     const { view, stored } = credential
@@ -142,76 +143,11 @@ export function createWait({ kube, engines, now, metrics, maxWaits, canShareWatc
     if (!slot) return { applied: BUSY }
     let last: WaitResult = { applied: PENDING }
     const follow = async () => {
-      for await (last of conditions(written, until, signal));
+      for await (last of conditions(written, caller));
     }
     await Promise.race([follow(), whenAborted(signal)]).catch(() => undefined)
     slot.release()
     return last
-  }
-}
-
-const isNewer = ({ metadata }: StoredSecret, { resourceVersion }: Stored): boolean =>
-  BigInt(metadata.resourceVersion) > BigInt(resourceVersion)
-
-interface SecretWatch {
-  isLive: boolean
-  /** The version of its last event. A wait whose write is older may have missed a change. */
-  version: bigint
-  readonly stop: AbortController
-  /** The callback of each wait, keyed by what it has written. */
-  readonly listeners: Map<Stored, (secret: StoredSecret | undefined) => void>
-}
-
-/**
- * Shares one watch of the account Secrets for each namespace with a waiting request. It starts from the version of a
- * write, so no list is required.
- */
-function shareSecretWatches(kube: Options['kube']) {
-  const watches = new Map<string, SecretWatch>()
-
-  async function run(watch: SecretWatch, { namespace, resourceVersion }: Stored): Promise<void> {
-    const { signal } = watch.stop
-    const events = await kube.watchSecrets(namespace, {
-      labelSelector: ACCOUNT_SELECTOR,
-      resourceVersion,
-      signal,
-    })
-    if (!events.ok) return
-    watch.isLive = true
-    for await (const { object, isDeleted } of changes(events)) {
-      watch.version = BigInt(object.metadata.resourceVersion)
-      for (const [written, onChange] of watch.listeners) {
-        if (object.metadata.name === written.secretName && isNewer(object, written))
-          onChange(isDeleted ? undefined : object)
-      }
-    }
-    // The API server closes every watch eventually. The next wait starts another.
-    watch.isLive = false
-    if (watches.get(namespace) === watch) watches.delete(namespace)
-  }
-
-  return (
-    written: Stored,
-    onChange: (secret: StoredSecret | undefined) => void,
-    signal: AbortSignal,
-  ): SecretWatch => {
-    const { namespace } = written
-    const watch = watches.get(namespace) ?? {
-      isLive: false,
-      version: BigInt(written.resourceVersion),
-      stop: new AbortController(),
-      listeners: new Map(),
-    }
-    if (!watches.has(namespace)) void run(watch, written)
-    watches.set(namespace, watch)
-    watch.listeners.set(written, onChange)
-    signal.addEventListener('abort', () => {
-      watch.listeners.delete(written)
-      if (watch.listeners.size > 0) return
-      watch.stop.abort()
-      if (watches.get(namespace) === watch) watches.delete(namespace)
-    })
-    return watch
   }
 }
 

@@ -15,6 +15,8 @@ afterEach(() => void vi.useRealTimers())
 
 const pass = (milliseconds: number) => vi.advanceTimersByTimeAsync(milliseconds)
 const ALL = ['secrets', 'clusters']
+/** How long the watches stay open after the last wait. */
+const IDLE_MS = 5000
 const secretAt = (resourceVersion: string, value = SOUND): Anything => ({
   kind: 'Secret',
   type: 'kubernetes.io/basic-auth',
@@ -42,7 +44,7 @@ function start(watchable: readonly string[], canShareWatches = true) {
   const streams = new Map<ReadableStreamDefaultController, string>()
   const send: Send = async ({ path, isStream, signal }) => {
     calls.push(path)
-    const [, plural = '', name] = /namespaces\/a\/(\w+)(\/)?/.exec(path) ?? []
+    const [, namespace, plural = '', name] = /namespaces\/(\w+)\/(\w+)(\/)?/.exec(path) ?? []
     const answer = (status: number, body: unknown) => ({
       status,
       header: () => null,
@@ -51,8 +53,9 @@ function start(watchable: readonly string[], canShareWatches = true) {
     const object = objects[plural]
     if (!object) return answer(404, 'not found')
     if (name) return answer(200, object)
+    const items = [{ ...object, metadata: { ...object.metadata, namespace } }]
     if (!isStream)
-      return answer(200, { kind: `${object.kind}List`, metadata: { resourceVersion: '7' }, items: [object] })
+      return answer(200, { kind: `${object.kind}List`, metadata: { resourceVersion: '7' }, items })
     if (!watchable.includes(plural)) return answer(403, { kind: 'Status', reason: 'Forbidden' })
     const chunks = new ReadableStream({
       start(stream) {
@@ -67,6 +70,7 @@ function start(watchable: readonly string[], canShareWatches = true) {
   const engines = createEngines({ ...shared, kube })
   const waitFor = createWait({ ...shared, kube, engines, maxWaits: 100 })
   const heard: string[] = []
+  const server = new AbortController()
   const emit = (plural: string, event: object) => {
     for (const [stream, of] of streams)
       if (of === plural) stream.enqueue(Buffer.from(`${JSON.stringify(event)}\n`))
@@ -77,13 +81,16 @@ function start(watchable: readonly string[], canShareWatches = true) {
     streams,
     heard,
     emit,
+    stop: () => server.abort(),
     change(plural: string, object: object) {
       objects[plural] = object
       emit(plural, { type: 'MODIFIED', object })
     },
-    async wait(user = 'jane', waitMs = 30_000) {
+    async wait(user = 'jane', waitMs = 30_000, namespace = 'a') {
       const { signal, abort } = timeLimit(waitMs)
-      const waiting = waitFor(secretAt('7'), { user, until: Date.now() + waitMs, signal })
+      const secret = secretAt('7')
+      secret.metadata.namespace = namespace
+      const waiting = waitFor(secret, { user, until: Date.now() + waitMs, signal, stopping: server.signal })
       heard.push((await waiting.finally(abort)).applied.reason)
     },
     async watch() {
@@ -111,9 +118,65 @@ test.each([
     expect(calls.length / 20).toBeLessThan(perSecond)
     change('clusters', clusterWith('7'))
     await pass(delay)
-    expect([heard, streams.size]).toEqual([Array(80).fill('Applied'), 0])
+    expect(heard).toEqual(Array(80).fill('Applied'))
+    await pass(IDLE_MS)
+    expect(streams.size).toBe(0)
   },
 )
+
+/** Makes one wait, which succeeds after its watches have opened. */
+async function waitOnce({ wait, change }: ReturnType<typeof start>): Promise<void> {
+  change('clusters', clusterWith('6'))
+  await pass(0)
+  void wait()
+  await pass(10)
+  change('clusters', clusterWith('7'))
+  await pass(0)
+}
+
+test('waits that follow each other share the watches, which close after the last one', async () => {
+  const api = start(ALL)
+  for (let count = 0; count < 3; count += 1) {
+    await waitOnce(api)
+    await pass(IDLE_MS - 1)
+  }
+  expect(api.heard).toEqual(Array(3).fill('Applied'))
+  expect(api.calls.filter((path) => /\/(secrets|clusters)/.test(path))).toEqual([
+    expect.stringMatching(/secrets\?.*watch=true/),
+    expect.stringMatching(/clusters\?limit/),
+    expect.stringMatching(/clusters\?.*watch=true/),
+  ])
+  expect(api.streams.size).toBe(2)
+  await pass(1)
+  expect(api.streams.size).toBe(0)
+})
+
+test.each(['before', 'after'])('no watch stays open if the server stops %s the wait ends', async (when) => {
+  const api = start(ALL)
+  if (when === 'before') api.stop()
+  await waitOnce(api)
+  api.stop()
+  await pass(0)
+  expect([api.heard, api.streams.size]).toEqual([['Applied'], 0])
+})
+
+test('unused watches stay open for at most 16 namespaces', async () => {
+  const { wait, streams } = start(['secrets'])
+  for (let count = 0; count < 40; count += 1) void wait('jane', 100, `tenant${count}`)
+  await pass(10)
+  expect(streams.size).toBe(40)
+  await pass(100)
+  expect(streams.size).toBe(16)
+})
+
+test('a watch of the Secrets that stays silent is replaced, although waits keep using it', async () => {
+  const { wait, calls } = start(ALL)
+  for (let count = 0; count < 12; count += 1) {
+    void wait('jane', 1000)
+    await pass(3000)
+  }
+  expect(calls.filter((path) => /secrets\?.*watch=true/.test(path))).toHaveLength(2)
+})
 
 test('a request above the per-user limit returns immediately, and another user can still wait', async () => {
   const { wait, heard } = start(ALL)
