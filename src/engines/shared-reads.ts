@@ -86,9 +86,11 @@ export function createSharedReads({ kube, canShareWatches, ...sharing }: SharedR
   /** Lists the selected objects. With an entry, a watch continues from the list if that is possible and useful. */
   async function list(selection: Selection, entry?: Entry<Listed>): Promise<Result<Listed>> {
     const { kind, namespace: scope } = selection
+    // A shared read may be stale anyway, and a single object needs no pages.
+    const isCached = entry !== undefined && selection.name !== undefined
     let version = ''
     const readPage = async (options: KubeListOptions) => {
-      const page = await kube.listEngineObjects(kind, scope, options)
+      const page = await kube.listEngineObjects(kind, scope, { ...options, isCached })
       if (page.ok) version = page.value.resourceVersion
       return page
     }
@@ -134,7 +136,7 @@ export function createSharedReads({ kube, canShareWatches, ...sharing }: SharedR
     if (!signal.aborted) entry.isLive = false
   }
 
-  // With a `maxAgeMs` of 0, a read is the caller's alone.
+  // With a `maxAgeMs` of 0, a read is the caller's alone, and is consistent.
   return {
     /** Lists the selection, or reuses a recent or watched list. The result may have more objects than were selected. */
     list(selection: Selection, maxAgeMs: number): Promise<Result<Listed>> {

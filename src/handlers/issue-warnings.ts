@@ -85,15 +85,19 @@ export interface RevokeCheck {
   readonly report?: DatabaseReport | undefined
 }
 
+/** An age that no finished read has. Only a read in progress or a list that a watch keeps current can be shared. */
+const CURRENT_MS = 1
+
 /**
  * Checks whether the AccountSet can apply a revocation. It reads after the write, so it never delays the revocation
  * itself. Other operators are not checked: most of them do not report, and their failures may be about an earlier
- * value.
+ * value. Concurrent revocations share the read, but an obstacle is confirmed with a consistent one.
  */
 export async function checkRevoke(
   engines: Pick<Engines, 'check'>,
   written: StoredSecret,
   deadline: AbortSignal,
+  maxAgeMs = CURRENT_MS,
 ): Promise<RevokeCheck> {
   const credential = readCredential(written)
   if (credential?.stored.accountSet === undefined) return { warnings: [] }
@@ -101,8 +105,11 @@ export async function checkRevoke(
   const unread = `AccountSet ${namespace}/${accountSet} could not be read in time: check the Credential's condition Applied`
 
   const { signal, clear } = timeLimit(CHECK_MS, deadline)
-  const checking = engines.check([credential]).then(([checked]) => checked)
-  const checked = await Promise.race([checking, whenAborted(signal)])
+  const check = async () => {
+    const [first] = await engines.check([credential], maxAgeMs)
+    return first?.obstacle && maxAgeMs > 0 ? (await engines.check([credential]))[0] : first
+  }
+  const checked = await Promise.race([check(), whenAborted(signal)])
     .catch(() => undefined)
     .finally(clear)
   if (!checked) return { warnings: [describeObstacle(unread)] }
@@ -131,11 +138,9 @@ export async function checkLostMembers(
   teamSecret: StoredSecret,
   deadline: AbortSignal,
 ): Promise<RevokeCheck> {
-  const { report: { reportedMembers = 0, mayHaveLostMembers } = {} } = await checkRevoke(
-    engines,
-    teamSecret,
-    deadline,
-  )
+  // The read is consistent, because the result can confirm the revocation.
+  const { report = {} } = await checkRevoke(engines, teamSecret, deadline, 0)
+  const { reportedMembers = 0, mayHaveLostMembers } = report
   const { signal, clear } = timeLimit(CHECK_MS, deadline)
   const members = reportedMembers > 0 ? await countMembers(kube, teamSecret, { signal }) : undefined
   clear()

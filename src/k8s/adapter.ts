@@ -59,8 +59,7 @@ export function createKube({ send, timeoutMs, reportingInstance, ...deps }: Kube
   const ifServed = skippingMissingKinds(call, deps.now)
   const secrets = resource(call, SECRET, asSecret)
   const quietly = repeatingForbidden(measured(createKubeCall(dated, timeoutMs), deps))
-  const cached: KubeCall = (each) =>
-    quietly({ ...each, query: { ...each.query, limit: undefined, resourceVersion: '0' } })
+  const cached = fromCache(quietly)
   const bindings = resource<{ metadata: ObjectMeta }>(cached, ROLE_BINDING)
   const definitions = resource(call, DEFINITION, withSpec<ApplicationDefinition>)
   const releases = resource(call, RELEASE_KIND, withSpec<HelmRelease>)
@@ -96,7 +95,8 @@ export function createKube({ send, timeoutMs, reportingInstance, ...deps }: Kube
     updateTenantProjectionStatus: projections.updateStatus,
     getConfigMap: resource(call, CONFIG_MAP, ({ data }) => (isObject(data) ? data : {})).get,
     getNamespace: (name, options) => resource<Namespace>(call, NAMESPACE).get(undefined, name, options),
-    listEngineObjects: (kind, namespace, options) => resource<Json>(ifServed, kind).list(namespace, options),
+    listEngineObjects: (kind, namespace, { isCached, ...options }) =>
+      resource<Json>(isCached ? fromCache(ifServed) : ifServed, kind).list(namespace, options),
     getCredentialTemplate: async (namespace, name, options) => {
       const answer = await templates.get(namespace, name, options)
       return isOutOfReach(answer) ? ok(undefined) : answer
@@ -125,6 +125,12 @@ export function createKube({ send, timeoutMs, reportingInstance, ...deps }: Kube
     },
   }
 }
+
+/** Wraps list calls, so that the API server answers them from its cache. The cache does not paginate. */
+const fromCache =
+  (call: KubeCall): KubeCall =>
+  (each) =>
+    call({ ...each, query: { ...each.query, limit: undefined, resourceVersion: '0' } })
 
 /** Whether the call failed because the cluster lacks the kind, or the role of the mint service does not include it. */
 const isOutOfReach = (answer: KubeResult<unknown>): boolean =>

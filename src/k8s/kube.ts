@@ -130,10 +130,11 @@ export interface Kube {
     namespace: string | undefined,
     options: WatchOptions,
   ) => Promise<Result<AsyncGenerator<WatchEvent<Json>>>>
+  /** With `isCached`, it lists from the API server's cache, in one page that may be stale. */
   readonly listEngineObjects: (
     kind: EngineKind,
     namespace: string | undefined,
-    options: KubeListOptions,
+    options: KubeListOptions & { readonly isCached?: boolean },
   ) => Promise<Result<Page<Json>>>
   readonly createSecret: (secret: Secret, options?: WriteOptions) => Promise<Result<StoredSecret>>
   readonly updateSecret: Update<StoredSecret>

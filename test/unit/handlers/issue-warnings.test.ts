@@ -39,7 +39,8 @@ test('minting never reads the AccountSet, and revoking reads it only after the w
   expect(cluster.way.calls().filter(readsSets)).toEqual([])
   await callOver(cluster, 'POST', `${TEAM}/revoke`)
   const calls = cluster.way.calls().filter((call) => readsSets(call) || call.method === 'PUT')
-  expect(calls.map(({ method }) => method)).toEqual(['PUT', 'GET'])
+  // The second read confirms that the AccountSet is missing.
+  expect(calls.map(({ method }) => method)).toEqual(['PUT', 'GET', 'GET'])
 })
 
 test('a read of the AccountSet that hangs results in a warning', async () => {
