@@ -17,6 +17,8 @@ const SLOW_MS = 2000
 const MAX_RUNNING = { all: 64, ofNamespace: 32 }
 /** How many keys one namespace may start within `SLOW_MS`. This limits its API calls and its share of the CPU. */
 const MAX_STARTS = 40
+/** The share of a start that remains after `discountStart`. */
+const DISCOUNTED_START = 0.25
 /**
  * The additional capacity for urgent work, so that a revocation does not wait for a resync that uses all slots and starts. A
  * namespace uses at most one extra slot at a time, and only for `holdMs`, because urgent work can hang too.
@@ -52,6 +54,8 @@ export function createQueue(work: (key: string) => Promise<number | undefined>, 
   const [slots, extraSlots] = [createSlots(), createExtraSlots()]
   /** For each running key, the function that releases its slot. */
   const releases = new Map<string, () => void>()
+  /** For each running key, the function that discounts its start. */
+  const discounts = new Map<string, () => void>()
   const timers = new Map<string, NodeJS.Timeout>()
   const slowTimers = new Set<NodeJS.Timeout>()
   signal.addEventListener('abort', () => [...timers.values(), ...slowTimers].forEach(clearTimeout))
@@ -99,7 +103,10 @@ export function createQueue(work: (key: string) => Promise<number | undefined>, 
     timers.delete(key)
     capacity.take(namespace)
     namespace.running += 1
-    namespace.recentStarts += 1
+    const start = countStart(namespace)
+    discounts.set(key, () => {
+      if (isAlone(namespace, key)) start.reduceTo(DISCOUNTED_START)
+    })
 
     let hasSlot = true
     function releaseSlot(): void {
@@ -112,13 +119,14 @@ export function createQueue(work: (key: string) => Promise<number | undefined>, 
     // An extra slot is released after its shorter `holdMs`, unless too many keys are running already.
     if (capacity.holdMs < SLOW_MS && running.size < MAX_RUNNING.all) after(capacity.holdMs, releaseSlot)
     after(SLOW_MS, () => {
-      namespace.recentStarts -= 1
+      start.reduceTo(0)
       releaseSlot()
     })
 
     const delay = await work(key)
     running.delete(key)
     releases.delete(key)
+    discounts.delete(key)
     namespace.running -= 1
     if (delay !== undefined && !signal.aborted) timers.set(key, setTimeout(add, delay, key))
     releaseSlot()
@@ -131,9 +139,31 @@ export function createQueue(work: (key: string) => Promise<number | undefined>, 
       releases.get(key)?.()
       releases.delete(key)
     },
+    /**
+     * Counts the start of a running key as only part of one, for work that has turned out to be cheap. This applies only while
+     * its namespace has no other work, so that many busy keys together stay within `MAX_STARTS`.
+     */
+    discountStart: (key: string): void => discounts.get(key)?.(),
     finishRunning: () => Promise.all(running.values()),
   }
 }
+
+/** Adds one start to `recentStarts`, until it is reduced. */
+function countStart(namespace: Namespace) {
+  let counted = 1
+  namespace.recentStarts += counted
+  return {
+    reduceTo(share: number): void {
+      const reduction = Math.max(counted - share, 0)
+      counted -= reduction
+      namespace.recentStarts -= reduction
+    },
+  }
+}
+
+/** Whether the running key is the only work of its namespace. */
+const isAlone = ({ running, urgent, waiting }: Namespace, key: string): boolean =>
+  running === 1 && [urgent, waiting].every((keys) => keys.size === Number(keys.has(key)))
 
 const mayRunMore = ({ running }: Namespace, allRunning: number, extra = 0): boolean =>
   running === 0 || (running < MAX_RUNNING.ofNamespace + extra && allRunning < MAX_RUNNING.all + extra)

@@ -94,8 +94,8 @@ function withLatestPasswords(users: readonly DesiredUser[], swept: Swept): reado
 /** Collects what the AccountSet needs in its databases. Undefined if it uses neither `access` nor `createDatabase`. */
 function toDesiredAccess(input: SweepInput, { users, teams }: DesiredState): DesiredAccess | undefined {
   const { engine, owners = [], createDatabase = false } = input.endpoint
-  // Team members have their team's privileges. The result must not depend on which members are in this batch.
-  const entries = users.filter(({ identity }) => !identity)
+  // Team members have their team's privileges. The result must not depend on which users are in this sweep.
+  const entries = input.entries ?? users.filter(({ identity }) => !identity)
   const privileges: readonly PrivilegeSpec[] = [...entries, ...teams]
   const levels = ACCESS_LEVELS.filter((level) => privileges.some(({ access }) => access === level))
   if (levels.length === 0 && !createDatabase) return undefined

@@ -1,6 +1,6 @@
 /** Classifies a watched change, to decide whether the reconciliation that it causes may have to lock a user. */
 import { lastRevokeOf } from '../../../databases/desired-user.ts'
-import type { AccountSet } from '../../../k8s/crds/account-set.ts'
+import { type AccountSet, TAKE_OVER } from '../../../k8s/crds/account-set.ts'
 import type { AccountSecret } from './account-secret.ts'
 
 export type Cause = 'spec' | 'password' | 'revocation'
@@ -15,6 +15,10 @@ export function causeOfSecret(before: AccountSecret | undefined, after: AccountS
     ? 'password'
     : 'revocation'
 }
+
+/** Identifies what an AccountSet asks of the operator. */
+export const requestOf = ({ metadata: { uid, generation, annotations } }: AccountSet): string =>
+  [uid, generation, annotations?.[TAKE_OVER]].join()
 
 /** Classifies a change of an AccountSet. Removing an account or a team, or changing its end date, counts as a revocation. */
 export function causeOfSpec(before: AccountSet | undefined, after: AccountSet): Cause {

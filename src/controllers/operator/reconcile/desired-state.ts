@@ -1,5 +1,4 @@
 /** Derives the desired users from `spec.accounts` and the account Secrets. For team members, see `teams/person.ts`. */
-import { SECRET_SUFFIX } from '../../../credentials/naming.ts'
 import { shortDigest } from '../../../credentials/secret/value-location.ts'
 import type { DesiredPassword, DesiredUser, DualAccount } from '../../../databases/desired-user.ts'
 import {
@@ -10,9 +9,9 @@ import {
   type PrivilegeSpec,
   type UserStatus,
 } from '../../../k8s/crds/account-set.ts'
-import { type AccountSecret, loginOf, summarizeSecret } from '../kubernetes/account-secret.ts'
-import type { OperatorCluster } from '../kubernetes/cluster.ts'
+import { type AccountSecret, loginOf } from '../kubernetes/account-secret.ts'
 import { undatedRevocation } from '../kubernetes/history.ts'
+import type { Reread } from '../kubernetes/rereads.ts'
 import { hasDualPassword, type Item, type Listed, type Removed } from './match.ts'
 
 /** A listed or removed account that has a Secret. Only these accounts are passed to the database. */
@@ -60,6 +59,12 @@ export function isAwaited(account: Account, lastStatus: StatusByCredential): boo
   return secret.password.is !== 'notIssued' && !isReported
 }
 
+/** Whether somebody may be waiting for any of the accounts. */
+export function isAnyAwaited({ status }: AccountSet, accounts: readonly Account[]): boolean {
+  const lastStatus = byCredential(status?.users)
+  return accounts.some((account) => isAwaited(account, lastStatus))
+}
+
 /** Whether a Login's application may still use the account's password. If so, removing the account does not revoke it. */
 export const isInUse = (secret: AccountSecret, lastStatus: StatusByCredential): boolean =>
   loginOf(secret) !== undefined && canLogIn(secret, lastStatus)
@@ -84,7 +89,7 @@ export function findSwitching(items: readonly Served[], lastStatus: StatusByCred
 
 /** Returns the desired state of the items' users. Several items share one user only with `dualPassword`. */
 export function toDesiredUsers(
-  cluster: OperatorCluster,
+  reread: Reread,
   set: AccountSet,
   items: readonly Served[],
 ): readonly DesiredUser[] {
@@ -102,7 +107,7 @@ export function toDesiredUsers(
       countsSessions: accounts.some((item) => overlapping.has(item) || 'orphan' in item),
       ...(isStatusCurrent && findAppliedVersion(accounts, lastStatus)),
       async reread() {
-        const current = await Promise.all(accounts.map((item) => rereadSecret(cluster, item)))
+        const current = await Promise.all(accounts.map((item) => rereadSecret(reread, item)))
         return current.every((item) => item !== undefined) ? readPasswords(current, lastStatus) : undefined
       },
     }
@@ -137,12 +142,9 @@ const rotationOf = (account: AccountSpec): DesiredUser['rotates'] =>
   hasTwoUsers(account) ? 'twoUsers' : 'oneUser'
 
 /** Reads the item's Secret from the API server. Undefined if it is gone, or belongs to another AccountSet or user. */
-async function rereadSecret(cluster: OperatorCluster, item: Served): Promise<Served | undefined> {
-  const { namespace, credential, set, username } = item.secret
-  const stored = await cluster.getSecret({ namespace, name: `${credential}${SECRET_SUFFIX}` })
-  const secret = stored && summarizeSecret(stored)
-  const isSameAccount = secret && secret.set === set && secret.username === username
-  if (!isSameAccount) return undefined
+async function rereadSecret(reread: Reread, item: Served): Promise<Served | undefined> {
+  const secret = await reread(item.secret.credential)
+  if (!secret || secret.username !== item.secret.username) return undefined
   // The wait of an orphan says nothing about a password that was minted since.
   const hasChanged = item.is === 'removed' && secret.version !== item.secret.version
   return hasChanged ? { ...item, secret, orphan: 'watched' } : { ...item, secret }

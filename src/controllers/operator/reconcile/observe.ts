@@ -30,6 +30,8 @@ export interface Observed extends ObservedTeams {
   readonly items: readonly Item[]
   readonly tlsStatus: TlsStatus
   readonly clusterId: string | undefined
+  /** Whether the state comes from the cache, which implies that no Secret needs to be written or deleted. */
+  readonly isSettled: boolean
 }
 
 /**
@@ -54,6 +56,7 @@ export async function observe(
       server,
       tlsStatus,
       teamSecrets,
+      isSettled: false,
       clusterId: await services.cluster.getId(),
       items: match({ set, secrets, forClients: server, findUsernameProblem }),
     }
@@ -61,7 +64,7 @@ export async function observe(
 
   if (watchedAccounts && !isRetry) {
     const observed = await observeWith(watched.set, watchedAccounts)
-    if (isSettled(observed.items) && areTeamsSettled(observed)) return observed
+    if (isSettled(observed.items) && areTeamsSettled(observed)) return { ...observed, isSettled: true }
   }
   // The Secrets are read before the AccountSet. Otherwise the Secret of an account that was added in between would look
   // removed.

@@ -13,6 +13,7 @@ import type { DatabaseCache } from './database-cache.ts'
 import {
   byCredential,
   findOverlapping,
+  isAnyAwaited,
   isAwaited,
   isServed,
   type Served,
@@ -30,6 +31,7 @@ import {
   type Orphans,
   withoutUnawaitedSessions,
 } from './orphans.ts'
+import { type LastFull, nextLastFull, selectAccounts } from './partial.ts'
 import { finishRemoval, rememberLocked } from './removal.ts'
 import { nextRemovals } from './removed-users.ts'
 import { listRepairs, openRepairLog, type RepairLog, recordRepairs } from './repair-log.ts'
@@ -63,6 +65,7 @@ export interface Memory extends ServerMemory {
   repairLog?: RepairLog | undefined
   failedNotes?: FailedNotes | undefined
   orphans?: Orphans | undefined
+  lastFull?: LastFull | undefined
 }
 
 export interface Outcome {
@@ -75,6 +78,10 @@ export interface Outcome {
   readonly overlap: string
   /** The delay until the next batch of team members is due. */
   readonly peopleDelay?: number | undefined
+  /** Whether the reconciliation has skipped the accounts that are unchanged. See `partial.ts`. */
+  readonly isPartial?: boolean
+  /** After a partial reconciliation: the delay until a full one is due. */
+  readonly resyncDelay?: number | undefined
 }
 
 /**
@@ -94,6 +101,7 @@ export async function reconcileAccountSet(
     return observed ? await apply(services, observed, memory, watched) : { set: undefined, overlap: '' }
   } catch (error) {
     memory.retries += 1
+    memory.lastFull = undefined
     // The operator may have missed a Login or a session. A conflict only means that it has read an older object.
     if (!isConflict(error)) memory.orphans = undefined
     return { set: await reportFailure(services, watched.set, memory, error), overlap: '' }
@@ -142,6 +150,7 @@ async function declareAccounts({ services, observed, memory }: Context): Promise
 
 interface AfterDatabase extends AfterSecrets, Pick<ConvergeOutcome, 'answer' | 'strayUsers'> {
   readonly repairLog: RepairLog
+  readonly isPartial: boolean
   /** The usernames of all accounts and team members. Set only if a thorough search (`needsThoroughSearch`) has succeeded. */
   readonly searched: readonly string[] | undefined
 }
@@ -155,8 +164,15 @@ async function convergeDatabase(
   const { items, served, teamWork } = previous
   const repairLog = openRepairLog(memory.repairLog, observed.set)
   memory.repairLog = repairLog
-  const work = { items, teamWork, memory, repairLog, outdated, revocationWaiting, findNeighbor }
-  const outcome = await convergeAndReport(services, observed, work)
+  const isUrgent = teamWork.isAwaited || isAnyAwaited(observed.set, served)
+  const selected = isUrgent ? selectAccounts(services, observed, served, memory.lastFull) : undefined
+  const work = { items, selected, isUrgent, teamWork, memory, repairLog }
+  const outcome = await convergeAndReport(services, observed, {
+    ...work,
+    outdated,
+    revocationWaiting,
+    findNeighbor,
+  })
   const answer = rejectWrongServer(outcome.answer, [...findMovingAccounts(served), ...teamWork.findMoving()])
   // Record that no server was reached. Otherwise this AccountSet would stay `unknown` to the others (see `FindNeighbor`).
   if ('problem' in answer) memory.lastServer ??= { serverId: undefined, seenAt: services.now() }
@@ -165,7 +181,14 @@ async function convergeDatabase(
     ...items.map(({ username }) => username),
     ...teamWork.getUsernames(),
   ]
-  return { ...previous, answer, strayUsers: outcome.strayUsers, repairLog, searched }
+  return {
+    ...previous,
+    answer,
+    strayUsers: outcome.strayUsers,
+    repairLog,
+    searched,
+    isPartial: selected !== undefined,
+  }
 }
 
 interface AfterMoves extends AfterDatabase {
@@ -230,10 +253,8 @@ async function finishRemovals(
 }
 
 /** Phase 6: writes the status, and decides what the next reconciliation waits for. */
-async function reportResults(
-  { services, observed, memory }: Context,
-  previous: AfterRemovals,
-): Promise<Outcome> {
+async function reportResults(context: Context, previous: AfterRemovals): Promise<Outcome> {
+  const { services, observed, memory } = context
   const { set, answer, failures, searched, served, statuses } = previous
   const found = { ...collectFindings(previous, services.now()), ...observed.tlsStatus }
   const rows = rowsOf(found)
@@ -247,7 +268,26 @@ async function reportResults(
   memory.retries = mustRetry || hasNewlyDue(served, memory.orphans) ? memory.retries + 1 : 0
   // While the server cannot be used, the team members wait for the next retry.
   const peopleDelay = 'problem' in answer ? undefined : memory.scheduler?.nextDelay(services.now())
-  return { set: written, overlap: nameOverlap(findOverlapping(served, statuses)), peopleDelay }
+  const overlap = nameOverlap(findOverlapping(served, statuses))
+  return { set: written, overlap, peopleDelay, ...scheduleFull(context, previous, written) }
+}
+
+/** Records whether the next reconciliation may be partial, and keeps partial ones from postponing the resync. */
+function scheduleFull(
+  { services, observed, memory }: Context,
+  { answer, isPartial, repairLog }: AfterRemovals,
+  written: AccountSet,
+): Pick<Outcome, 'isPartial' | 'resyncDelay'> {
+  const now = services.now()
+  const seen = { serverId: memory.lastServer?.serverId, repairs: repairLog.total }
+  // A partial reconciliation would not find `cannotRevoke` again for a user that it skips.
+  const needsAll = memory.retries > 0 || toConverged(answer)?.cannotRevoke !== undefined
+  memory.lastFull = needsAll
+    ? undefined
+    : nextLastFull(memory.lastFull, observed, { isPartial, written, seen, now })
+  if (!isPartial || memory.retries > 0) return {}
+  const dueAt = memory.lastFull ? memory.lastFull.at + services.resyncMs : now
+  return { isPartial, resyncDelay: Math.max(dueAt - now, 0) }
 }
 
 /**

@@ -51,7 +51,7 @@ export function statusOfRejected({ credential, username, secret, state, message 
   return { credential, username, ...(secret && { secretVersion: secret.version }), state, message }
 }
 
-/** The status of each account that was to be passed to the database, by Credential. */
+/** The status of each served account, by Credential. One that a partial reconciliation has skipped keeps its row. */
 export function statusOfServed(
   set: AccountSet,
   served: readonly Served[],
@@ -67,8 +67,8 @@ export function statusOfServed(
   const users = served.flatMap((item) => {
     const { credential, username } = item
     const result = resultOf({ username })
-    if (result === undefined) return []
     const last = before.get(credential)
+    if (result === undefined) return last ?? []
     const status = statusOfResult(item, last, resultFor(credential, result))
     return result.awaitsInspection ? withLastFindings(set, status, last) : status
   })

@@ -1,14 +1,13 @@
 /** The identity in a member's Secret, and the desired database state for that member. */
 import { parseTimestamp } from '../../../../core/text.ts'
-import { SECRET_SUFFIX } from '../../../../credentials/naming.ts'
 import { shortDigest } from '../../../../credentials/secret/value-location.ts'
 import { namePerson, teamCredential } from '../../../../credentials/team/names.ts'
 import type { DesiredPassword, DesiredUser, Identity } from '../../../../databases/desired-user.ts'
 import type { OpenPerson } from '../../../../databases/results.ts'
 import type { AccountSet, TeamSpec } from '../../../../k8s/crds/account-set.ts'
-import { type AccountSecret, summarizeSecret } from '../../kubernetes/account-secret.ts'
-import type { OperatorCluster } from '../../kubernetes/cluster.ts'
+import type { AccountSecret } from '../../kubernetes/account-secret.ts'
 import { undatedRevocation } from '../../kubernetes/history.ts'
+import type { Reread } from '../../kubernetes/rereads.ts'
 import { ownerOf, privilegesOf, toRemovedPassword } from '../desired-state.ts'
 import { isTeamSecret } from './team-secret.ts'
 
@@ -86,20 +85,13 @@ const teamOf = (set: AccountSet, person: Person): TeamSpec | undefined =>
 export const isLeaving = (set: AccountSet, person: Person, now: number): boolean =>
   teamOf(set, person) === undefined || person.secret?.isDeleted === true || person.keptUntil <= now
 
-async function readSecret(cluster: OperatorCluster, { metadata }: AccountSet, credential: string) {
-  const name = `${credential}${SECRET_SUFFIX}`
-  const stored = await cluster.getSecret({ namespace: metadata.namespace, name })
-  const secret = stored && summarizeSecret(stored)
-  return secret?.set === metadata.name ? secret : undefined
-}
-
 /** Reads the member's Secret from the API server. Undefined if it is gone or belongs to somebody else. */
 export async function rereadPerson(
-  cluster: OperatorCluster,
+  read: Reread,
   set: AccountSet,
   person: Person,
 ): Promise<AccountSecret | undefined> {
-  const secret = await readSecret(cluster, set, person.credential)
+  const secret = await read(person.credential)
   const now = secret && readPersonIn(set, secret)
   return now?.user && haveSameUser(now, person) ? secret : undefined
 }
@@ -109,7 +101,7 @@ export async function rereadPerson(
  * the member has no user.
  */
 export function toDesiredPerson(
-  cluster: OperatorCluster,
+  read: Reread,
   set: AccountSet,
   person: Person,
   now: number,
@@ -124,9 +116,9 @@ export function toDesiredPerson(
           password: secret.password,
           secretVersion: secret.version,
           requestedAt: now,
-          reread: () => rereadMember(cluster, set, person),
+          reread: () => rereadMember(read, set, person),
         }
-      : toRemoval(cluster, set, person)
+      : toRemoval(read, set, person)
   return { ...user, ...desired, countsSessions: false }
 }
 
@@ -135,23 +127,28 @@ export function toDesiredPerson(
  * password is live and the team Secret is gone. That Secret is deleted before the members are locked, so an operator that
  * has not yet seen the team's removal cannot unlock anybody.
  */
-async function rereadMember(cluster: OperatorCluster, set: AccountSet, person: Person) {
-  const [secret, ofTeam] = await Promise.all([
-    rereadPerson(cluster, set, person),
-    readSecret(cluster, set, teamCredential({ set: set.metadata.name, name: person.team })),
+async function rereadMember(read: Reread, set: AccountSet, person: Person) {
+  async function hasTeam(): Promise<boolean> {
+    const ofTeam = await read(teamCredential({ set: set.metadata.name, name: person.team }))
+    return ofTeam !== undefined && isTeamSecret(ofTeam) && !ofTeam.isDeleted
+  }
+  // A revocation does not need the team Secret, unless a new password turns out to have followed it.
+  const expectsLive = person.secret?.password.is === 'live'
+  const [secret, hadTeam] = await Promise.all([
+    rereadPerson(read, set, person),
+    expectsLive ? hasTeam() : undefined,
   ])
-  const hasTeam = ofTeam !== undefined && isTeamSecret(ofTeam) && !ofTeam.isDeleted
-  if (!secret || (secret.password.is === 'live' && !hasTeam)) return undefined
+  if (!secret || (secret.password.is === 'live' && !(hadTeam ?? (await hasTeam())))) return undefined
   return { password: secret.password, secretVersion: secret.version }
 }
 
-function toRemoval(cluster: OperatorCluster, set: AccountSet, person: Person) {
+function toRemoval(read: Reread, set: AccountSet, person: Person) {
   const removal = { password: toRevokedPassword(set, person), secretVersion: person.version }
   async function reread() {
     if (teamOf(set, person) === undefined) return removal
     // In a team that is still listed, a changed Secret may have a new password. Returning undefined then prevents the
     // lock.
-    const current = await rereadPerson(cluster, set, person)
+    const current = await rereadPerson(read, set, person)
     return current === undefined || current.version === person.version ? removal : undefined
   }
   return { ...removal, isRemoved: true, reread }

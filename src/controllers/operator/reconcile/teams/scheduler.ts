@@ -15,12 +15,12 @@ import { createMembers, type MemberResult, type ScheduledMember } from './member
 import { isLeaving, type Person } from './person.ts'
 
 /**
- * The batch sizes for members that may need a write, and for routine checks, which take the same few queries for any
- * number.
+ * The batch sizes: for the passwords and revocations that somebody is waiting for, for routine work that may need a write,
+ * which delays those, and for routine checks, which take the same few queries for any number.
  */
-const BATCH = { writes: 20, checks: 100 }
+const BATCH = { awaited: 100, writes: 20, checks: 100 }
 /**
- * The shortest pause between two batches. The queue limits how many reconciliations a namespace may start, and some
+ * The shortest pause before a batch of routine work. The queue limits how many reconciliations a namespace may start, and some
  * must be left for new passwords.
  */
 const PAUSE_MS = 100
@@ -130,7 +130,8 @@ export function createScheduler(resyncMs: number) {
     findDue: (set: AccountSet, now: number): readonly ScheduledMember[] =>
       deferral.isActive() ? [] : findDue(set, round, members.all(), now),
     /** The delay until a reconciliation has something to do. */
-    nextDelay: (now: number): number => Math.max(nextWorkAt(now) - now, PAUSE_MS),
+    nextDelay: (now: number): number =>
+      members.all().some(isAwaited) ? 0 : Math.max(nextWorkAt(now) - now, PAUSE_MS),
   }
 }
 
@@ -199,13 +200,16 @@ const isAwaited = ({ lastResult }: ScheduledMember): boolean => lastResult === u
 const isRoundOver = (round: Round, members: readonly ScheduledMember[], now: number): boolean =>
   now >= round.endsAt && members.every((member) => member.round !== round.number - 1)
 
+/** Orders numeric strings. `localeCompare` with options would create a collator for each comparison. */
+const { compare: compareVersions } = new Intl.Collator('en', { numeric: true })
+
 /** Returns the next batch of awaited members. Revocations come first, and within each group the newest Secrets. */
 function findAwaited(members: readonly ScheduledMember[]): readonly ScheduledMember[] {
   const rank = ({ secret }: ScheduledMember) => Number(secret?.password.is === 'live')
   return members
     .filter(isAwaited)
-    .sort((a, b) => rank(a) - rank(b) || b.version.localeCompare(a.version, 'en', { numeric: true }))
-    .slice(0, BATCH.writes)
+    .sort((a, b) => rank(a) - rank(b) || compareVersions(b.version, a.version))
+    .slice(0, BATCH.awaited)
 }
 
 /**

@@ -19,6 +19,7 @@ import type { AccountSet, TeamStatus } from '../../../../k8s/crds/account-set.ts
 import type { AccountSecret } from '../../kubernetes/account-secret.ts'
 import { isMoving } from '../../kubernetes/address.ts'
 import type { OperatorCluster } from '../../kubernetes/cluster.ts'
+import { createReread, type Reread } from '../../kubernetes/rereads.ts'
 import type { DatabaseOrProblem } from '../database-cache.ts'
 import { ownerOf, privilegesOf } from '../desired-state.ts'
 import { listRemovedTeams } from '../removed-users.ts'
@@ -100,6 +101,7 @@ interface Turn {
 interface Context extends OperatorServices {
   readonly set: AccountSet
   readonly scheduler: Scheduler
+  readonly reread: Reread
 }
 
 export async function beginTeams(
@@ -108,7 +110,11 @@ export async function beginTeams(
   scheduler: Scheduler,
 ): Promise<TeamWork> {
   const { cluster } = services
-  const context = { ...services, set, scheduler }
+  const reread = createReread(cluster, set.metadata, {
+    list: cluster.listTeamSecrets,
+    size: teamSecrets.length,
+  })
+  const context = { ...services, set, scheduler, reread }
   const obstacles = await deleteRemovedTeams(context, teamSecrets)
   const teams: ListedTeam[] = []
   for (const team of listTeams(set, teamSecrets, server))
@@ -121,7 +127,7 @@ export async function beginTeams(
   const awaited = scheduler.findAwaited()
   const turns = [...awaited, ...scheduler.findDue(set, now)].map((member) => ({
     member,
-    desired: withPastResults(set, member, toDesiredPerson(cluster, set, member, now), now),
+    desired: withPastResults(set, member, toDesiredPerson(reread, set, member, now), now),
     isLeaving: isLeaving(set, member, now),
   }))
   let usernames: ReadonlySet<string> | undefined
@@ -205,7 +211,7 @@ async function tryDelete(cluster: OperatorCluster, secret: AccountSecret): Promi
  * else would revoke those passwords. Undefined if the search fails.
  */
 async function findLost(
-  { cluster, set, scheduler }: Context,
+  { reread, set, scheduler }: Context,
   database: Database,
 ): Promise<readonly Person[] | undefined> {
   const open = await database.findOpenPeople(ownerOf(set))
@@ -222,7 +228,7 @@ async function findLost(
   )) {
     const person = personOfUser(set, user)
     // Another operator may have applied a first password that this one has not seen yet.
-    if (!(await rereadPerson(cluster, set, person))) lost.push(person)
+    if (!(await rereadPerson(reread, set, person))) lost.push(person)
   }
   return lost
 }

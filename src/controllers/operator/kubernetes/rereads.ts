@@ -1,0 +1,66 @@
+/** Reads Secrets again for a sweep, which may ask for a hundred at once. */
+import { SECRET_SUFFIX } from '../../../credentials/naming.ts'
+import type { Name } from '../../../k8s/crds/login.ts'
+import { type AccountSecret, summarizeSecret } from './account-secret.ts'
+import type { OperatorCluster } from './cluster.ts'
+
+/** Reads the Secret of a Credential from the API server. Undefined if it is gone or belongs to another AccountSet. */
+export type Reread = (credential: string) => Promise<AccountSecret | undefined>
+
+/** The most requests at a time. Each further one would need a new connection, which costs more than the read. */
+const MAX_REQUESTS = 8
+/** One list replaces the waiting reads if they are at least this many, and this share of the Secrets that it returns. */
+const FOR_LIST = { reads: 16, share: 0.25 }
+
+/** The Secrets of an AccountSet's accounts, or those of its teams. */
+interface Group {
+  readonly list: OperatorCluster['listSecrets']
+  /** About how many Secrets the list returns. */
+  readonly size: number
+}
+
+/**
+ * Creates a `Reread` for one group of Secrets. Callers share a request only if they were waiting before it was sent, so
+ * that no answer is older than its question. That is what makes a read under a user's mutex safe.
+ */
+export function createReread(cluster: OperatorCluster, set: Name, group: Group): Reread {
+  const waiting = new Map<string, PromiseWithResolvers<AccountSecret | undefined>>()
+  let requests = 0
+
+  async function get(credential: string): Promise<AccountSecret | undefined> {
+    const stored = await cluster.getSecret({
+      namespace: set.namespace,
+      name: `${credential}${SECRET_SUFFIX}`,
+    })
+    const secret = stored && summarizeSecret(stored)
+    return secret?.set === set.name ? secret : undefined
+  }
+
+  function list(): Reread {
+    const listing = group.list(set).then((all) => new Map(all.map((each) => [each.credential, each])))
+    return async (credential) => (await listing).get(credential)
+  }
+
+  function sendNext(): void {
+    if (requests >= MAX_REQUESTS || waiting.size === 0) return
+    const isMany = waiting.size >= Math.max(FOR_LIST.reads, group.size * FOR_LIST.share)
+    const read = isMany ? list() : get
+    const answers = [...waiting].slice(0, isMany ? undefined : 1).map(([credential, { resolve, reject }]) => {
+      waiting.delete(credential)
+      return read(credential).then(resolve, reject)
+    })
+    requests += 1
+    void Promise.all(answers).then(() => {
+      requests -= 1
+      sendNext()
+    })
+  }
+
+  return (credential) => {
+    const answer = waiting.get(credential) ?? Promise.withResolvers()
+    waiting.set(credential, answer)
+    // The delay lets the users of a batch gather.
+    queueMicrotask(sendNext)
+    return answer.promise
+  }
+}
