@@ -46,6 +46,8 @@ spec:
               description: The database server and its desired users.
               type: object
               required: [server]
+              # The API server evaluates every rule again for each write of the status, which confirms a password. A rule that
+              # has nested loops therefore skips an unchanged value. A single loop costs less than that comparison.
               x-kubernetes-validations:
                 - rule: self.server.engine == 'postgresql' || !has(self.accounts) || self.accounts.all(a, !has(a.role))
                   message: role is only for PostgreSQL. Use privileges, or memberOf on MySQL
@@ -57,8 +59,8 @@ spec:
                   message: privileges is not for PostgreSQL. Grant them to a role, and name it in role or memberOf
                   fieldPath: .accounts
                 - rule: >-
-                    !(has(self.server.createDatabase) && self.server.createDatabase || has(self.accounts) && self.accounts.exists(a, has(a.access))) ||
-                    !has(self.server.database) || !self.server.database.matches('(?i)^(mysql|mintonce|sys|(information|performance)_schema|template[01])$')
+                    !has(self.server.database) || !self.server.database.matches('(?i)^(mysql|mintonce|sys|(information|performance)_schema|template[01])$') ||
+                    !(has(self.server.createDatabase) && self.server.createDatabase || has(self.accounts) && self.accounts.exists(a, has(a.access)))
                   message: access and createDatabase are not for a server's own databases. Name the application's database
                   fieldPath: .server.database
                 - rule: self.server.engine != 'postgresql' || !has(self.accounts) || self.accounts.all(a, !a.?dualPassword.orValue(false))
@@ -79,13 +81,16 @@ spec:
                   message: access and createDatabase are not for a server's own databases. Name the application's database
                   fieldPath: .server.database
                 - rule: >-
-                    !has(self.teams) || !has(self.accounts) || self.accounts.all(a, !self.teams.exists(t, t.name in [a.name]))
+                    !has(self.teams) || !has(self.accounts) || oldSelf.hasValue() && self == oldSelf.value() ||
+                    self.accounts.all(a, !self.teams.exists(t, t.name in [a.name]))
+                  optionalOldSelf: true
                   message: a team and an account have the same name. Rename one of them
                   fieldPath: .teams
                 - rule: >-
-                    !has(self.teams) || !has(self.accounts) || self.accounts.all(a,
+                    !has(self.teams) || !has(self.accounts) || oldSelf.hasValue() && self == oldSelf.value() || self.accounts.all(a,
                     a.?users.orValue(has(a.deliverTo) ? 2 : 1) == 1 && !a.?dualPassword.orValue(false) ||
                     !self.teams.exists(t, t.name in [a.name + '-a', a.name + '-b']))
+                  optionalOldSelf: true
                   message: an account with two users or dualPassword takes the names NAME-a and NAME-b, so no team may have them
                   fieldPath: .teams
               properties:
@@ -356,16 +361,22 @@ spec:
                   x-kubernetes-list-map-keys: [name]
                   x-kubernetes-validations:
                     - rule: >-
+                        oldSelf.hasValue() && self == oldSelf.value() ||
                         self.all(a, a.?users.orValue(has(a.deliverTo) ? 2 : 1) == 1 ||
                         !self.exists(b, b.name in [a.name + '-a', a.name + '-b']))
+                      optionalOldSelf: true
                       message: an account with two users takes the names NAME-a and NAME-b, so no other account may have them
                     - rule: >-
+                        oldSelf.hasValue() && self == oldSelf.value() ||
                         self.all(a, !has(a.username) ||
                         self.exists_one(b, (has(b.username) ? b.username : b.name) in [a.username]))
+                      optionalOldSelf: true
                       message: two accounts have the same username
                     - rule: >-
+                        oldSelf.hasValue() && self == oldSelf.value() ||
                         self.all(a, !a.?dualPassword.orValue(false) ||
                         !self.exists(b, b.name in [a.name + '-a', a.name + '-b']))
+                      optionalOldSelf: true
                       message: an account with dualPassword takes the names NAME-a and NAME-b, so no other account may have them
                   items:
                     type: object

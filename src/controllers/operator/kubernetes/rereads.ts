@@ -10,7 +10,7 @@ export type Reread = (credential: string) => Promise<AccountSecret | undefined>
 /** The most requests at a time. Each further one would need a new connection, which costs more than the read. */
 const MAX_REQUESTS = 8
 /** One list replaces the waiting reads if they are at least this many, and this share of the Secrets that it returns. */
-const FOR_LIST = { reads: 16, share: 0.25 }
+const FOR_LIST = { reads: 25, share: 0.25 }
 
 /** The Secrets of an AccountSet's accounts, or those of its teams. */
 interface Group {
@@ -26,6 +26,7 @@ interface Group {
 export function createReread(cluster: OperatorCluster, set: Name, group: Group): Reread {
   const waiting = new Map<string, PromiseWithResolvers<AccountSecret | undefined>>()
   let requests = 0
+  let mayList = true
 
   async function get(credential: string): Promise<AccountSecret | undefined> {
     const stored = await cluster.getSecret({
@@ -36,31 +37,40 @@ export function createReread(cluster: OperatorCluster, set: Name, group: Group):
     return secret?.set === set.name ? secret : undefined
   }
 
-  function list(): Reread {
-    const listing = group.list(set).then((all) => new Map(all.map((each) => [each.credential, each])))
-    return async (credential) => (await listing).get(credential)
+  /** Answers all waiting reads. If the list fails, they wait again, because one Secret can be the cause. */
+  async function listWaiting(): Promise<void> {
+    const answers = [...waiting]
+    waiting.clear()
+    const all = await group.list(set).catch(() => undefined)
+    mayList &&= all !== undefined
+    const listed = new Map(all?.map((secret) => [secret.credential, secret]))
+    for (const [credential, { resolve }] of answers)
+      resolve(all ? listed.get(credential) : reread(credential))
   }
 
-  function sendNext(): void {
-    if (requests >= MAX_REQUESTS || waiting.size === 0) return
-    const isMany = waiting.size >= Math.max(FOR_LIST.reads, group.size * FOR_LIST.share)
-    const read = isMany ? list() : get
-    const answers = [...waiting].slice(0, isMany ? undefined : 1).map(([credential, { resolve, reject }]) => {
-      waiting.delete(credential)
-      return read(credential).then(resolve, reject)
-    })
-    requests += 1
-    void Promise.all(answers).then(() => {
+  async function getFirstWaiting(): Promise<void> {
+    const [first] = waiting
+    if (first === undefined) return
+    const [credential, { resolve, reject }] = first
+    waiting.delete(credential)
+    await get(credential).then(resolve, reject)
+  }
+
+  async function sendNext(): Promise<void> {
+    while (requests < MAX_REQUESTS && waiting.size > 0) {
+      const isMany = waiting.size >= Math.max(FOR_LIST.reads, group.size * FOR_LIST.share)
+      requests += 1
+      await (mayList && isMany ? listWaiting() : getFirstWaiting())
       requests -= 1
-      sendNext()
-    })
+    }
   }
 
-  return (credential) => {
+  const reread: Reread = (credential) => {
     const answer = waiting.get(credential) ?? Promise.withResolvers()
     waiting.set(credential, answer)
     // The delay lets the users of a batch gather.
     queueMicrotask(sendNext)
     return answer.promise
   }
+  return reread
 }

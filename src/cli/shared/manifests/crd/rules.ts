@@ -27,6 +27,10 @@ const OPTIONAL_FIELDS = [
   }),
 ]
 
+/** Removes the condition with which a costly rule skips an unchanged value. It is false for a new object. */
+const withoutShortcut = (source: string): string =>
+  source.replace('oldSelf.hasValue() && self == oldSelf.value() ||', '')
+
 const env = celEnv({ funcs: [...strings, ...OPTIONAL_FIELDS] })
 const programs = new Map<string, ReturnType<typeof plan>>()
 
@@ -72,11 +76,11 @@ function listUnknownFields(value: unknown): readonly string[] {
  * schema demands.
  */
 export function findBrokenRules(rules: readonly Rule[], value: unknown): readonly Rule[] {
-  // A rule with oldSelf is only about changes.
-  const forNewObjects = rules.filter(({ rule }) => !/\boldSelf\b/.test(rule))
+  // Any other use of oldSelf makes a rule apply only to changes.
+  const forNewObjects = rules.filter(({ rule }) => !/\boldSelf\b/.test(withoutShortcut(rule)))
   if (forNewObjects.length === 0) return []
   const self = toCel(value)
-  const broken = forNewObjects.filter(({ rule }) => compile(rule)({ self }) !== true)
+  const broken = forNewObjects.filter(({ rule }) => compile(withoutShortcut(rule))({ self }) !== true)
   // A rule that reads a placeholder may hold for the real value.
   const unknown = listUnknownFields(value)
   return broken.filter(({ rule }) => !listReadFields(rule).some((name) => unknown.includes(name)))
