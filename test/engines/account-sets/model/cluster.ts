@@ -165,10 +165,13 @@ function createOperator(world: World, neighbor: ReturnType<typeof createWorld>) 
   }
 
   /**
-   * Reconciles, from the next resync on, until the status stays the same and nothing is on its way. While the replica is
+   * Reconciles now and from the next resync on, until the status stays the same and nothing is on its way. While the replica is
    * paused, revocations stay pending, so a few more reconciliations must do.
    */
   async function settle(afterReconcile: () => Promise<void>, isReplicaPaused: boolean): Promise<void> {
+    // A change of a Secret is reconciled before the resync, which may skip the other accounts.
+    await reconcileAccountSet(world.services, world.watched(), memory)
+    await afterReconcile()
     world.clock.aheadMs += RESYNC_MS
     await checkNeighbor()
     for (let count = 0; count < MAX_RECONCILES; count++) {

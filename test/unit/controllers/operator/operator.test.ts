@@ -95,6 +95,55 @@ test('minting triggers one reconciliation, although the watch reports the old Se
   expect(world.held()).toEqual({ jane: 'live' })
 })
 
+test('a steady stream of new passwords is not throttled, and does not postpone the resync', async () => {
+  const world = createWorld([JANE, { name: 'joe' }])
+  await start(world)
+  world.server.passwords.delete('joe')
+  for (let count = 0; count < 100; count++) {
+    world.mint('jane')
+    await wait(20)
+    expect(world.user('jane').secretVersion).toBe(world.secret('jane').metadata.resourceVersion)
+  }
+  expect(world.held().joe).toBeUndefined()
+  await wait(RESYNC_MS - 2000)
+  expect(world.held().joe).toBe('notIssued')
+})
+
+test('a new warning reaches the skipped accounts without a resync', async () => {
+  const world = createWorld([JANE, { name: 'joe' }])
+  await start(world)
+  for (const name of ['jane', 'joe']) world.server.remarks.set(name, { warnings: ['A replica is down.'] })
+  world.mint('jane')
+  await wait()
+  expect(world.user('joe').warnings).toEqual(['A replica is down.'])
+})
+
+test.each(['during', 'after'])(
+  'a status that the watch reports %s the next reconciliation causes no conflict',
+  async (when) => {
+    const world = createWorld([JANE])
+    const { send } = await start(world)
+    world.hooks.onChange = (type, object) => object.kind === 'Secret' && send(type, object)
+    async function mint(): Promise<void> {
+      world.mint('jane')
+      await wait()
+    }
+    await mint()
+    const late = world.set()
+    if (when === 'during') {
+      world.server.beforeConverge = () =>
+        new Promise((resolve) => setTimeout(resolve, 5, send('MODIFIED', late)))
+    }
+    await mint()
+    world.server.beforeConverge = async () => undefined
+    if (when === 'after') send('MODIFIED', late)
+    world.calls.length = 0
+    await mint()
+    expect(world.calls).toEqual(['get orders.jane.account', 'write status'])
+    expect(world.user('jane').secretVersion).toBe(world.secret('jane').metadata.resourceVersion)
+  },
+)
+
 test('a revocation cuts short the waits of the current and the next reconciliation only', async () => {
   const world = createWorld([JANE])
   const { countPasses } = await start(world)

@@ -121,3 +121,19 @@ test('a namespace starts at most 20 runs a second, and every key gets its run', 
   await vi.runAllTimersAsync()
   expect(new Set(started).size).toBe(200)
 })
+
+test.each([
+  [1, 160],
+  [5, 40],
+])('with %i busy keys, cheap work gets %i starts in two seconds', async (keys, expected) => {
+  const queue = queueOf(async (key) => {
+    await after(1)
+    queue.discountStart(key)
+    queue.add(key)
+    return undefined
+  })
+  addMany(queue.add, 'a', keys)
+  await vi.advanceTimersByTimeAsync(1999)
+  expect(queue.started).toHaveLength(expected)
+  queue.stop.abort()
+})

@@ -34,6 +34,18 @@ test('each pattern has an explanation, and each integer has both limits', () => 
   }
 })
 
+test('a rule with nested loops skips an unchanged value, because it would delay each write of the status', () => {
+  const nested = PARTS.flatMap(([, schema]) => schema['x-kubernetes-validations'] ?? []).filter(({ rule }) =>
+    /\.all\(.*\.exists/s.test(rule),
+  )
+  expect(nested).not.toEqual([])
+  for (const { rule, optionalOldSelf } of nested) {
+    expect(rule).toContain('oldSelf.hasValue() && self == oldSelf.value() ||')
+    // Without this, the API server would skip the rule for a new object.
+    expect(optionalOldSelf, rule).toBe(true)
+  }
+})
+
 test.each([
   [{}, true],
   [{ a: null }, true],
