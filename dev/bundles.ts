@@ -50,6 +50,27 @@ const embedFiles: Plugin = {
   },
 }
 
+/**
+ * Replaces the imports of Node's modules with `process.getBuiltinModule`. An import reads every export, including those
+ * that Node would load on demand, such as the `WebSocket` of `node:http` with the whole Fetch API behind it.
+ */
+const lazyBuiltins: Plugin = {
+  name: 'builtin',
+  setup({ onLoad, onResolve }) {
+    const namespace = 'builtin'
+    onResolve({ filter: /^node:/ }, ({ kind, path }) =>
+      kind === 'import-statement' ? { path, namespace, sideEffects: false } : undefined,
+    )
+    onLoad({ filter: /.*/, namespace }, ({ path }) => {
+      // esbuild drops the exports that nothing imports, because the calls are marked as pure.
+      const exports = Object.keys(process.getBuiltinModule(path) ?? {}).map(
+        (name) => `export const ${name} = /* @__PURE__ */ Reflect.get(builtin, '${name}')`,
+      )
+      return { contents: [`const builtin = process.getBuiltinModule('${path}')`, ...exports].join('\n') }
+    })
+  },
+}
+
 /** What differs from one bundle to the next. */
 const OPTIONS: Readonly<Record<BundleName, BuildOptions>> = {
   node: {
@@ -63,7 +84,7 @@ const OPTIONS: Readonly<Record<BundleName, BuildOptions>> = {
     entryPoints: ['mint', 'revoke', 'complete-mint', 'complete-revoke'].map(
       (name) => `src/kubectl/kubectl-${name}.ts`,
     ),
-    plugins: [lazyBeside('src/kubectl/main.ts')],
+    plugins: [lazyBeside('src/kubectl/main.ts'), lazyBuiltins],
   },
   worker: {
     ...MINIFIED,

@@ -2,10 +2,11 @@
  * Sends one API request, and turns the response or the network error into an `Answer`. Every method of `client.ts` uses
  * this. The plugins, the web UI and `mintonce doctor` also import it directly.
  */
-import type { Fetch } from '../core/deps.ts'
+
 import { isBearerToken } from '../core/headers.ts'
-import { at, filledAt, isObject, own, parseJson, textAt } from '../core/json.ts'
+import { at, filledAt, own, parseJson, textAt } from '../core/json.ts'
 import { type CallKind, decideOutcome, isRedirect, UNDELIVERED } from './advice.ts'
+import { type Exchange, isOk, JSON_BODY, type PlainHeaders, type PlainRequest } from './exchange.ts'
 import type { Answer, ClientFailure, FailureCode, Silence } from './failure.ts'
 import { silenceOf, unsent } from './silence.ts'
 
@@ -26,11 +27,15 @@ export interface ApiCall {
 type TokenSource = string | (() => string | Promise<string>) | undefined
 
 /** Sends a request once. An unexpected body is discarded unless it is a Status. */
-export async function send<T>(fetch: Fetch, tokenSource: TokenSource, call: ApiCall): Promise<Answer<T>> {
+export async function send<T>(
+  exchange: Exchange,
+  tokenSource: TokenSource,
+  call: ApiCall,
+): Promise<Answer<T>> {
   const { verb = 'read', signal, apiVersion, kind, isComplete = () => true } = call
-  const failed = (failure: ClientFailure, headers = new Headers()): Answer<T> => ({
+  const failed = (failure: ClientFailure, headers: PlainHeaders = {}): Answer<T> => ({
     ok: false,
-    failure: { ...failure, ...decideOutcome(failure, { verb, retryAfter: headers.get('Retry-After') }) },
+    failure: { ...failure, ...decideOutcome(failure, { verb, retryAfter: headers['retry-after'] ?? null }) },
     warnings: warningsOf(headers),
   })
   const token = await unlessAborted(() => tokenOf(tokenSource), signal)
@@ -38,13 +43,13 @@ export async function send<T>(fetch: Fetch, tokenSource: TokenSource, call: ApiC
   if (typeof token === 'object') return failed(token)
   const request = requestOf(call, token)
   try {
-    const response = await fetch(request)
-    const text = await response.text()
+    const response = await exchange(request)
+    const { status, headers, text } = response
     const body = parseJson(text)
     const isExpected = own(body, 'kind') === kind && own(body, 'apiVersion') === apiVersion
-    return response.ok && isExpected && isComplete(body)
-      ? { ok: true, value: body as T, warnings: warningsOf(response.headers) }
-      : failed(failureOf(response.status, body, text), response.headers)
+    return isOk(response) && isExpected && isComplete(body)
+      ? { ok: true, value: body as T, warnings: warningsOf(headers) }
+      : failed(failureOf(status, body, text), headers)
   } catch (error) {
     return failed(silenceOf(error))
   }
@@ -103,43 +108,27 @@ function failureOf(code: number, body: unknown, text: string): ClientFailure {
 }
 
 /** Extracts the texts from `299 - "…"` (RFC 7234, section 5.5). Repeated headers arrive joined by commas. */
-const warningsOf = (headers: Headers): readonly string[] =>
-  [...(headers.get('Warning') ?? '').matchAll(/299 \S+ "((?:[^"\\]|\\.)*)"/g)].map(([, text = '']) =>
+const warningsOf = (headers: PlainHeaders): readonly string[] =>
+  [...(headers.warning ?? '').matchAll(/299 \S+ "((?:[^"\\]|\\.)*)"/g)].map(([, text = '']) =>
     text.replace(/\\(.)/g, '$1'),
   )
 
-/** Builds a request that the runtime will not repeat, as far as that can be controlled. */
-function requestOf({ url: address, query = {}, body, signal }: ApiCall, token: string | undefined): Request {
+function requestOf(
+  { url: address, query = {}, body, signal }: ApiCall,
+  token: string | undefined,
+): PlainRequest {
   const url = new URL(address)
   for (const [name, value] of Object.entries(query)) {
     if (value !== undefined) url.searchParams.set(name, String(value))
   }
-  const headers = new Headers(token === undefined ? {} : { Authorization: `Bearer ${token}` })
-  if (body !== undefined) headers.set('Content-Type', 'application/json')
-  return new Request(url, {
-    method: body === undefined ? 'GET' : 'POST',
-    redirect: 'manual',
-    headers,
-    ...(body === undefined ? {} : sentOnce(JSON.stringify(body), headers)),
-    ...(signal === undefined ? {} : { signal }),
-  })
-}
-
-/**
- * Returns the request options for a JSON body that must be sent only once. In Node, it also sets Content-Length. Node's
- * fetch repeats a request after a 421 unless the body is a stream. With an explicit length, a stream looks the same on
- * the wire. Browsers stream only over HTTP/2, if at all, and workerd never repeats.
- */
-function sentOnce(json: string, headers: Headers): RequestInit {
-  if (!isNode()) return { body: json }
-  const bytes = new TextEncoder().encode(json)
-  headers.set('Content-Length', String(bytes.byteLength))
-  // Without `omit`, a 401 to a streamed body becomes a network error.
-  return { body: new Response(bytes).body, duplex: 'half', credentials: 'omit' } as RequestInit
-}
-
-/** Whether the runtime is Node, which has set `navigator.userAgent` since version 21. */
-function isNode(): boolean {
-  const navigator: unknown = Reflect.get(globalThis, 'navigator')
-  return isObject(navigator) && /^Node\.js\//.test(String(Reflect.get(navigator, 'userAgent')))
+  const headers: PlainHeaders = token === undefined ? {} : { authorization: `Bearer ${token}` }
+  return body === undefined
+    ? { method: 'GET', url: url.href, headers, signal }
+    : {
+        method: 'POST',
+        url: url.href,
+        headers: { ...headers, ...JSON_BODY },
+        body: JSON.stringify(body),
+        signal,
+      }
 }

@@ -1,6 +1,8 @@
 /** Finds an account's address and the route of the tunnel that leads to it. */
+
 import { lookup } from 'node:dns/promises'
 import type { Issued } from '../client/client.ts'
+import { isOk } from '../client/exchange.ts'
 import { own } from '../core/json.ts'
 import { parseServerAddress } from '../core/server-address.ts'
 import { parseServiceHost } from '../core/service-host.ts'
@@ -23,7 +25,7 @@ export const askForLocation = (command: Issue, calls: Calls): Promise<Location> 
 export async function findRoute(
   { address, tunnel }: Location,
   namespace: string,
-  kubectl: Pick<Kubectl, 'fetch'>,
+  kubectl: Pick<Kubectl, 'exchange'>,
   resolve: (host: string) => Promise<unknown> = lookup,
 ): Promise<Route | undefined> {
   if (tunnel) return routeToService(namespace, tunnel)
@@ -44,15 +46,15 @@ export async function findRoute(
 const READ_SERVICE_MS = 10_000
 
 async function mayLeadToPods(
-  { fetch }: Pick<Kubectl, 'fetch'>,
+  { exchange }: Pick<Kubectl, 'exchange'>,
   namespace: string,
   service: string,
 ): Promise<boolean> {
   const url = `${BASE_URL}/api/v1/namespaces/${namespace}/services/${service}`
-  const response = await fetch(new Request(url, { signal: AbortSignal.timeout(READ_SERVICE_MS) }))
+  const response = await exchange({ method: 'GET', url, signal: AbortSignal.timeout(READ_SERVICE_MS) })
   // Opening the tunnel then reports the missing permission.
   if (response.status === 403) return true
-  return response.ok && own(own(await response.json(), 'spec'), 'type') !== 'ExternalName'
+  return isOk(response) && own(own(JSON.parse(response.text), 'spec'), 'type') !== 'ExternalName'
 }
 
 /** Whether the target of a tunnel has the name `service`, or is a pod of a StatefulSet with that name. */

@@ -96,13 +96,13 @@ async function findNames(
       say: () => undefined,
       isUnattended: true,
     })
-    const client = createClient({ baseUrl: BASE_URL, fetch: mintService.fetch, group })
+    const client = createClient({ baseUrl: BASE_URL, exchange: mintService.exchange, group })
     const last = await readPages(found, (next) =>
       client.list(namespace, { limit: PAGE, signal, continue: next }),
     )
     // Kubernetes would list the permissions of the kubeconfig's user, not those of the token.
     if (last.ok || last.failure.code !== 403 || server) return
-    const permissions = await askForPermissions(cluster.fetch, { verb, group, namespace })
+    const permissions = await askForPermissions(cluster.exchange, { verb, group, namespace })
     if (permissions.to === 'names') allowedNames = permissions.names
   }
   // Completion cannot show errors.

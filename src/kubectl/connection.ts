@@ -1,6 +1,5 @@
 /** Connects a plugin to the mint service, either through the cluster's APIService or at the URL of `--server`. */
 import { isName } from '../client/address.ts'
-import { findKubeconfigFiles } from '../k8s/node-files.ts'
 import { toImpersonationHeaders } from '../k8s/node-impersonation.ts'
 import type { KubectlScope } from './command-line.ts'
 import { EXIT, KubectlError } from './exit-codes.ts'
@@ -17,13 +16,13 @@ import { chooseServer, defaultGroupOf, type ServerOptions } from './server/optio
 import type { Transport } from './transport.ts'
 
 /** The cluster of the kubeconfig, for everything but Credentials. */
-export type ClusterTransport = Pick<Transport, 'fetch' | 'proxySocket'>
+export type ClusterTransport = Pick<Transport, 'exchange' | 'proxySocket'>
 
 export interface Connection {
   readonly group: string
   readonly namespace: string
   /** Carries the calls for Credentials. */
-  readonly mintService: Pick<Kubectl, 'fetch' | 'watch' | 'server' | 'isUnattended'>
+  readonly mintService: Pick<Kubectl, 'exchange' | 'watch' | 'server' | 'isUnattended'>
   /** Carries all other requests. With `--server`, the cluster is opened only when it is first needed. */
   readonly cluster: ClusterTransport
   /** Whether a cluster is configured. False if `--server` is used on a machine without a kubeconfig. */
@@ -84,16 +83,16 @@ async function connectThroughCluster(
 ): Promise<Connection> {
   const kubectl = await io.open(target.flags, needsProxy)
   const namespace = checkNamespace(target.namespace ?? kubectl.namespace)
-  const { fetch, mayBeMissing } = noticeMissingApi(kubectl.fetch)
+  const { send: exchange, mayBeMissing } = noticeMissingApi(kubectl.exchange)
   return {
     group,
     namespace,
-    mintService: { ...kubectl, fetch },
+    mintService: { ...kubectl, exchange },
     cluster: kubectl,
     hasCluster: true,
     server: undefined,
     namedCluster: undefined,
-    advise: async (words) => (mayBeMissing() ? adviseOnKnative(kubectl.fetch, { words, group }) : []),
+    advise: async (words) => (mayBeMissing() ? adviseOnKnative(kubectl.exchange, { words, group }) : []),
     close: () => undefined,
   }
 }
@@ -106,6 +105,7 @@ async function connectDirectly(
 ): Promise<Connection> {
   const open = openOnce(io.open)
   const openUnattended = () => io.open(flags, false, { isUnattended: true })
+  const { findKubeconfigFiles } = await import('../k8s/node-files.ts')
   const hasCluster = findKubeconfigFiles(flagValues(flags, 'kubeconfig').at(-1), env).length > 0
   const findNamespace = () => (hasCluster ? readContextNamespace(open(flags)) : readPodNamespace(env))
   const namespace = checkNamespace(target.namespace ?? (await findNamespace()) ?? 'default')
@@ -124,10 +124,10 @@ async function connectDirectly(
     mintService: {
       server: options.url,
       isUnattended: true,
-      fetch: (request, timeoutMs) => server.fetch(request, timeoutMs).catch(rethrowForPlugin),
+      exchange: (request, timeoutMs) => server.exchange(request, timeoutMs).catch(rethrowForPlugin),
     },
     cluster: {
-      fetch: async (request, timeoutMs) => (await open(flags, true)).fetch(request, timeoutMs),
+      exchange: async (request, timeoutMs) => (await open(flags, true)).exchange(request, timeoutMs),
       proxySocket: async (signal) => (await open(flags, true)).proxySocket?.(signal),
     },
     hasCluster,

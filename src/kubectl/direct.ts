@@ -2,8 +2,10 @@
  * The fallback for `kubectl.ts`, which `open.ts` loads if kubectl is missing or would not send the token. It reads the
  * kubeconfig and sends the requests in this process. *kuberc* is kubectl's file of user preferences.
  */
+
 import { homedir } from 'node:os'
 import { join } from 'node:path'
+import { toExchange } from '../client/exchange.ts'
 import { filledAt } from '../core/json.ts'
 import { readText } from '../k8s/node-files.ts'
 import { openKubeconfig } from '../k8s/node-kubeconfig.ts'
@@ -29,17 +31,18 @@ export async function openDirect(flags: readonly string[], mayPrompt: boolean): 
   })
   if (access.hasPlugin) await checkPluginPolicy()
   const { server, namespace } = access
+  async function fetch(request: Request, timeoutMs: number | undefined): Promise<Response> {
+    const credentials = await access.credentials(request.signal)
+    if (credentials.headers.authorization && server.startsWith('http:') && !HTTP_ON_LOOPBACK.test(server))
+      throw new KubectlError(EXIT.usage, `error: refusing to send a token to ${server}: use https://`)
+    request.headers.set('User-Agent', `kubectl-mintonce/${VERSION}`)
+    const signal = timeoutMs && AbortSignal.timeout(timeoutMs)
+    return access.fetch(signal ? new Request(request, { signal }) : request, credentials)
+  }
   return {
     namespace,
     server,
-    async fetch(request, timeoutMs) {
-      const credentials = await access.credentials(request.signal)
-      if (credentials.headers.authorization && server.startsWith('http:') && !HTTP_ON_LOOPBACK.test(server))
-        throw new KubectlError(EXIT.usage, `error: refusing to send a token to ${server}: use https://`)
-      request.headers.set('User-Agent', `kubectl-mintonce/${VERSION}`)
-      const signal = timeoutMs && AbortSignal.timeout(timeoutMs)
-      return access.fetch(signal ? new Request(request, { signal }) : request, credentials)
-    },
+    exchange: (plain, timeoutMs) => toExchange((request) => fetch(request, timeoutMs))(plain),
   }
 }
 

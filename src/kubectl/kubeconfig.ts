@@ -1,7 +1,6 @@
 /** Asks kubectl which cluster, user and namespace it will use. This does not contact the API server. */
 import { isatty } from 'node:tty'
 import { own, parseJson, textAt } from '../core/json.ts'
-import { readText } from '../k8s/node-files.ts'
 import { EXIT, KubectlError } from './exit-codes.ts'
 import { flagValues } from './flags.ts'
 import { KubectlMissing, runKubectl } from './run-kubectl.ts'
@@ -82,5 +81,7 @@ const POD_NAMESPACE_FILE = '/var/run/secrets/kubernetes.io/serviceaccount/namesp
  */
 export async function readPodNamespace({ KUBERNETES_SERVICE_HOST, POD_NAMESPACE }: NodeJS.ProcessEnv) {
   if (!KUBERNETES_SERVICE_HOST) return undefined
+  // Its text decoders are slow to load, and most commands read no file.
+  const { readText } = await import('../k8s/node-files.ts')
   return (POD_NAMESPACE || (await readText(POD_NAMESPACE_FILE).catch(() => ''))).trim() || undefined
 }

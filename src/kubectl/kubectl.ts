@@ -48,8 +48,8 @@ export async function openKubectl(
   const { server } = kubeconfig
   const namespace = await findNamespace(kubeconfig)
   const prefix = await findMissingPrefix(server, flags)
-  const { fetch, watch, proxySocket } = createTransport({ flags, show, prefix, kubeconfig, earlyProxy })
-  const kubectl = { namespace, server, isUnattended: !kubeconfig.isInteractive, fetch, watch }
+  const { exchange, watch, proxySocket } = createTransport({ flags, show, prefix, kubeconfig, earlyProxy })
+  const kubectl = { namespace, server, isUnattended: !kubeconfig.isInteractive, exchange, watch }
   return hasHttpProxy(kubeconfig) ? kubectl : { ...kubectl, proxySocket }
 }
 
@@ -84,8 +84,8 @@ function createTransport({
   kubeconfig: { hasPlugin, isInteractive },
   earlyProxy,
 }: TransportOptions): Required<Transport> {
-  const ordinary: Required<Pick<Transport, 'fetch' | 'watch'>> = {
-    fetch: (request, timeoutMs) => sendRaw(request, { prefix, flags, show, hasPlugin, timeoutMs }),
+  const ordinary: Required<Pick<Transport, 'exchange' | 'watch'>> = {
+    exchange: (request, timeoutMs) => sendRaw(request, { prefix, flags, show, hasPlugin, timeoutMs }),
     watch: (path, onLine, signal) =>
       runKubectl(['get', `--raw=${prefix}${path}`, ...flags], { signal, onLine }),
   }

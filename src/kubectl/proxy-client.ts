@@ -1,7 +1,9 @@
 /** Sends requests through a running `kubectl proxy`. */
+
 import { request as httpRequest, type IncomingMessage } from 'node:http'
 import { createInterface } from 'node:readline'
 import { text } from 'node:stream/consumers'
+import type { Exchange, PlainResponse } from '../client/exchange.ts'
 import { markNeverSent } from '../core/error-code.ts'
 import { VERSION } from '../version.ts'
 import { EXIT, KubectlError } from './exit-codes.ts'
@@ -13,7 +15,7 @@ export interface KubectlProxy {
    * Sends a request, and rejects if the server's response did not arrive. `wasNeverSent` recognizes the errors that
    * prove that nothing was sent.
    */
-  readonly fetch: (request: Request, signal: AbortSignal) => Promise<Response>
+  readonly exchange: Exchange
   /** Forwards each line of a watch. Resolves when the watch ends or is rejected. */
   readonly watch: (path: string, onLine: (line: string) => void, signal: AbortSignal) => Promise<void>
 }
@@ -22,7 +24,7 @@ export interface KubectlProxy {
 const CONNECT_TIMEOUT = /^(dial .*i\/o timeout|net\/http: TLS handshake timeout)/
 
 export function clientOf(socketPath: string): KubectlProxy {
-  const send = (method: string, path: string, body: string, signal: AbortSignal) =>
+  const send = (method: string, path: string, body: string, signal: AbortSignal | undefined) =>
     new Promise<IncomingMessage>((resolve, reject) => {
       const headers = {
         'User-Agent': `kubectl-mintonce/${VERSION}`,
@@ -37,9 +39,9 @@ export function clientOf(socketPath: string): KubectlProxy {
 
   return {
     socketPath,
-    async fetch(request, signal) {
-      const { pathname, search } = new URL(request.url)
-      return readResponse(await send(request.method, pathname + search, await request.text(), signal))
+    async exchange({ method, url, body = '', signal }) {
+      const { pathname, search } = new URL(url)
+      return readResponse(await send(method, pathname + search, body, signal))
     },
     async watch(path, onLine, signal) {
       const events = await send('GET', path, '', signal)
@@ -49,13 +51,13 @@ export function clientOf(socketPath: string): KubectlProxy {
   }
 }
 
-async function readResponse(incoming: IncomingMessage): Promise<Response> {
+async function readResponse(incoming: IncomingMessage): Promise<PlainResponse> {
   const { statusCode: status = 0, headers } = incoming
   const body = await text(incoming)
   // The proxy reports its own failures in this way. Kubernetes would send a Status.
   const isProxyError = status === 500 && headers['content-type']?.startsWith('text/plain')
   if (isProxyError) throw errorOf(body.trim())
-  return new Response(body || null, { status, headers: headers.warning ? { Warning: headers.warning } : {} })
+  return { status, headers: headers.warning ? { warning: headers.warning } : {}, text: body }
 }
 
 function errorOf(reason: string): Error {

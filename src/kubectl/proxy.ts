@@ -74,7 +74,13 @@ function privateFolder(): string | undefined {
  * request, which should be neither a write nor subject to the user's timeout.
  */
 const isLoggedIn = (proxy: KubectlProxy): Promise<boolean> =>
-  proxy.fetch(new Request('http://localhost/version'), AbortSignal.timeout(START_TIMEOUT_MS)).then(
-    ({ status }) => status !== 401,
-    () => false,
-  )
+  proxy
+    .exchange({
+      method: 'GET',
+      url: 'http://localhost/version',
+      signal: AbortSignal.timeout(START_TIMEOUT_MS),
+    })
+    .then(
+      ({ status }) => status !== 401,
+      () => false,
+    )

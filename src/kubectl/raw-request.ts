@@ -1,8 +1,10 @@
 /** Sends one request through its own kubectl process, with `--raw`. */
+
 import { closeSync, mkdtempSync, openSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { isatty } from 'node:tty'
+import type { PlainRequest, PlainResponse } from '../client/exchange.ts'
 import { parseJson, textAt } from '../core/json.ts'
 import { EXIT, KubectlError } from './exit-codes.ts'
 import { responseOf, TRACE, VERBOSITY } from './response.ts'
@@ -32,11 +34,11 @@ interface SendOptions {
 }
 
 export async function sendRaw(
-  request: Request,
+  request: PlainRequest,
   { prefix, flags, show, hasPlugin, timeoutMs }: SendOptions,
-): Promise<Response> {
+): Promise<PlainResponse> {
   const { pathname, search } = new URL(request.url)
-  const text = await request.text()
+  const text = request.body ?? ''
   // The body of a Secret holds the password. It must stay off the disk, and a webhook's warning could quote it.
   const isSecret = text !== '' && pathname.startsWith('/api/')
   const body: Body = isSecret
@@ -64,10 +66,9 @@ export async function sendRaw(
   })
   clearTimeout(timer)
   const isUnsent = body.close?.() === 'unread'
-  if (finished.code === 0 || !signal.aborted) {
+  if (finished.code === 0 || !signal?.aborted) {
     const response = responseOf(finished)
-    if (isSecret) response.headers.delete('Warning')
-    return response
+    return isSecret ? { ...response, headers: {} } : response
   }
   throw isUnsent
     ? new KubectlError(EXIT.unavailable, 'error: no connection within --request-timeout; nothing was changed')

@@ -19,7 +19,7 @@ const REPLICATED_AFTER_MS = 10_000
 export async function mayLagBehind(
   route: Route | undefined,
   { status, borrowed }: Obtained,
-  kubectl: Pick<Kubectl, 'fetch'>,
+  kubectl: Pick<Kubectl, 'exchange'>,
   signal: AbortSignal,
 ): Promise<boolean> {
   if (!route || (borrowed?.ageMs ?? 0) >= REPLICATED_AFTER_MS) return false

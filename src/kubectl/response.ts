@@ -2,6 +2,7 @@
  * Reconstructs an HTTP response from the exit code, output and log of a kubectl that ran with `--raw`. If there was no
  * response, kubectl's error text decides whether nothing was sent or the outcome is unknown.
  */
+import type { PlainResponse } from '../client/exchange.ts'
 import { own, parseJson, textAt } from '../core/json.ts'
 import { toWarningHeader } from '../core/warning-header.ts'
 import { EXIT, KubectlError } from './exit-codes.ts'
@@ -64,18 +65,20 @@ function split(stderr: string) {
 export const textForUser = (stderr: string): string => split(stderr).before.replace(INFO_LINES, '')
 
 /** Rebuilds the response that kubectl received. Throws a KubectlError if there was none, or only part of one. */
-export function responseOf(finished: FinishedProcess): Response {
-  const response = rebuildResponse(finished)
-  for (const [, warning = ''] of split(finished.stderr).after.matchAll(WARNING_LINES))
-    response.headers.append('Warning', toWarningHeader(warning))
-  return response
+export function responseOf(finished: FinishedProcess): PlainResponse {
+  const warning = [...split(finished.stderr).after.matchAll(WARNING_LINES)]
+    .map(([, text = '']) => toWarningHeader(text))
+    .join(', ')
+  return { ...rebuildResponse(finished), headers: warning ? { warning } : {} }
 }
 
-function rebuildResponse({ code, stdout, stderr }: FinishedProcess): Response {
+type Rebuilt = Pick<PlainResponse, 'status' | 'text'>
+
+function rebuildResponse({ code, stdout, stderr }: FinishedProcess): Rebuilt {
   const { before, after, status } = split(stderr)
   const message = ERROR.exec(after)?.[0].trim() ?? ''
-  if (status >= 300 && status < 400) return new Response(null, { status })
-  if (code === 0) return new Response(stdout)
+  if (status >= 300 && status < 400) return { status, text: '' }
+  if (code === 0) return { status: 200, text: stdout }
   if (status >= 400) return rebuildRejection(status, parseJson(STATUS_OBJECT.exec(after)?.[1] ?? ''), message)
   if (stdout.startsWith(USERNAME_PROMPT)) {
     throw new KubectlError(EXIT.forbidden, 'error: the kubeconfig has no credentials for this context')
@@ -87,7 +90,7 @@ function rebuildResponse({ code, stdout, stderr }: FinishedProcess): Response {
   throw new KubectlError(unsent?.[1] ?? EXIT.unknown, message || 'error: kubectl exited without a response')
 }
 
-function rebuildRejection(status: number, logged: unknown, message: string): Response {
+function rebuildRejection(status: number, logged: unknown, message: string): Rebuilt {
   // kubectl logs no Status for the reason Invalid, and prints a colon even after a cause without a field.
   const invalid = {
     code: status,
@@ -98,8 +101,8 @@ function rebuildRejection(status: number, logged: unknown, message: string): Res
   const [cause] = [own(own(object, 'details'), 'causes')].flat()
   // client-go makes up a Status for a body that is not one, and keeps the body as the cause.
   return textAt(cause, 'reason') === 'UnexpectedServerResponse'
-    ? new Response(textAt(cause, 'message') ?? '', { status })
-    : Response.json({ ...object, kind: 'Status' }, { status })
+    ? { status, text: textAt(cause, 'message') ?? '' }
+    : { status, text: JSON.stringify({ ...object, kind: 'Status' }) }
 }
 
 /** Errors about flags and the kubeconfig, mostly from k8s.io/client-go/tools/clientcmd/validation.go. */

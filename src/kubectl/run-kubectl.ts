@@ -25,7 +25,7 @@ const LINGER_MS = 1000
 export const kubectlEnv = (): NodeJS.ProcessEnv => ({ GOGC: '400', ...process.env })
 
 interface RunOptions {
-  readonly signal?: AbortSignal
+  readonly signal?: AbortSignal | undefined
   readonly show?: Show
   /** The standard input of kubectl, as text or a file descriptor. */
   readonly input?: string | number | undefined

@@ -3,6 +3,7 @@
  * again. An ordinary kubectl sends the first request if authentication may be interactive, because it has the terminal.
  * It also takes over whenever the proxy fails: it explains a wrong kubeconfig, and renews an expired token.
  */
+import type { PlainRequest } from '../client/exchange.ts'
 import { wasNeverSent } from '../core/error-code.ts'
 import { whenAborted } from '../core/time-limit.ts'
 import { EXIT, KubectlError } from './exit-codes.ts'
@@ -15,7 +16,7 @@ import type { Transport } from './transport.ts'
  * a request with this timeout, and therefore gets the first request too.
  */
 export function shareProxy(
-  ordinary: Required<Pick<Transport, 'fetch' | 'watch'>>,
+  ordinary: Required<Pick<Transport, 'exchange' | 'watch'>>,
   start: () => Promise<KubectlProxy | undefined>,
   first: (timeoutMs?: number) => Promise<KubectlProxy | undefined> | undefined,
 ): Required<Transport> {
@@ -24,15 +25,15 @@ export function shareProxy(
   let shared: Promise<KubectlProxy | undefined> | undefined
   const retired = new Set<KubectlProxy>()
 
-  async function currentProxy(signal: AbortSignal, timeoutMs?: number): Promise<KubectlProxy | undefined> {
+  async function currentProxy(signal?: AbortSignal, timeoutMs?: number): Promise<KubectlProxy | undefined> {
     if (isFirst) {
       isFirst = false
       shared = first(timeoutMs)
       isLoggedIn = shared !== undefined
     }
-    if (!isLoggedIn || signal.aborted) return undefined
+    if (!isLoggedIn || signal?.aborted) return undefined
     shared ??= start()
-    return Promise.race([shared, whenAborted(signal)])
+    return signal ? Promise.race([shared, whenAborted(signal)]) : shared
   }
 
   /**
@@ -50,29 +51,29 @@ export function shareProxy(
    * Sends a request through the proxy. Returns undefined if an ordinary kubectl should send it instead, which applies
    * to a write only if it was never sent.
    */
-  async function tryProxy(proxy: KubectlProxy, request: Request, timeoutMs: number | undefined) {
+  async function tryProxy(proxy: KubectlProxy, request: PlainRequest, timeoutMs: number | undefined) {
     const isRead = request.method === 'GET'
     const signal = timeoutMs ? AbortSignal.timeout(timeoutMs) : request.signal
     try {
-      const response = await proxy.fetch(request.clone(), signal)
+      const response = await proxy.exchange({ ...request, signal })
       if (response.status !== 401) return response
       retire(proxy)
       return isRead ? undefined : response
     } catch (error) {
-      if (request.signal.aborted) throw error
+      if (request.signal?.aborted) throw error
       retire(proxy)
-      if (signal.aborted) throw new KubectlError(EXIT.unknown, 'error: no response within --request-timeout')
+      if (signal?.aborted) throw new KubectlError(EXIT.unknown, 'error: no response within --request-timeout')
       requireRepeatable(error, isRead)
       return undefined
     }
   }
 
   return {
-    async fetch(request, timeoutMs) {
+    async exchange(request, timeoutMs) {
       const proxy = await currentProxy(request.signal, timeoutMs)
       const proxied = proxy && (await tryProxy(proxy, request, timeoutMs))
       if (proxied) return proxied
-      const response = await ordinary.fetch(request, timeoutMs)
+      const response = await ordinary.exchange(request, timeoutMs)
       isLoggedIn ||= response.status !== 401 && response.status < 500
       return response
     },

@@ -2,8 +2,10 @@
  * `kubectl mint --to-secret`. It sets the keys `username` and `password` of a Secret with the user's own Kubernetes
  * credentials, and keeps the other keys. It rejects a Secret that belongs to an account, a Login or another controller.
  */
+
 import { randomUUID } from 'node:crypto'
 import { setTimeout as pause } from 'node:timers/promises'
+import { isOk, JSON_BODY } from '../client/exchange.ts'
 import { codeOf } from '../core/error-code.ts'
 import { parseJson, textAt } from '../core/json.ts'
 import { encodeData } from '../core/text.ts'
@@ -64,11 +66,11 @@ export async function prepareSecret(
   timeoutMs: number | undefined,
 ): Promise<(pair: Pair) => Promise<void>> {
   async function send(method: string, path: string, secret?: Secret, stored?: Secret) {
-    const body = secret && { body: JSON.stringify(secret), headers: { 'Content-Type': 'application/json' } }
+    const body = secret && { body: JSON.stringify(secret), headers: JSON_BODY }
     const url = `${BASE_URL}/api/v1/namespaces/${namespace}/secrets${path}`
-    const response = await cluster.fetch(new Request(url, { method, ...body }), timeoutMs)
-    const object = parseJson(await response.text())
-    if (response.ok && textAt(object, 'kind') === 'Secret') return object as Secret
+    const response = await cluster.exchange({ method, url, ...body }, timeoutMs)
+    const object = parseJson(response.text)
+    if (isOk(response) && textAt(object, 'kind') === 'Secret') return object as Secret
     if (response.status === 404 && method === 'GET') return undefined
     const reason = secret ? redactedReason(object, [secret, stored ?? {}]) : textAt(object, 'message')
     throw new WriteRejected(response.status, reason || `the response (${response.status}) is not a Secret`)

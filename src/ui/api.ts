@@ -1,6 +1,8 @@
 /** The calls that the web UI makes. */
+
 import { send } from '../client/call.ts'
 import { type Address, type Answer, type Credential, createClient } from '../client/client.ts'
+import { toExchange } from '../client/exchange.ts'
 import { type Page, readPages } from '../client/pages.ts'
 import type { Fetch } from '../core/deps.ts'
 import { parseHttpDate } from '../core/text.ts'
@@ -49,7 +51,12 @@ export function createApi({ baseUrl, group, token, ...browser }: ApiOptions) {
       `${baseUrl}/apis/${apiVersion}${namespace && `/namespaces/${namespace}`}/${kind.toLowerCase()}s`
     return {
       get: ({ namespace, name }: Address) =>
-        send<T>(fetch, token, { url: `${urlIn(namespace)}/${name}`, apiVersion, kind, ...limited() }),
+        send<T>(toExchange(fetch), token, {
+          url: `${urlIn(namespace)}/${name}`,
+          apiVersion,
+          kind,
+          ...limited(),
+        }),
 
       /** Lists the objects in a namespace, or in all namespaces if it is empty. */
       async list(namespace: string): Promise<Answer<readonly T[]>> {
@@ -57,7 +64,7 @@ export function createApi({ baseUrl, group, token, ...browser }: ApiOptions) {
         const items: T[] = []
         const last = await readPages(items, (next) => {
           const query = { limit: PAGE_SIZE, continue: next }
-          return send<Page<T>>(fetch, token, { ...call, query, ...limited() })
+          return send<Page<T>>(toExchange(fetch), token, { ...call, query, ...limited() })
         })
         return last.ok ? { ...last, value: items } : last
       },

@@ -15,6 +15,7 @@ import { kubeconfig } from '../support/network/kubeconfig-file.ts'
 import { answerJson, serve, sharedCertificates, temporaryFolder } from '../support/network/loopback.ts'
 import { ended } from '../support/processes/cli.ts'
 import { command } from '../support/processes/command.ts'
+import { REPORT_FETCH_API } from '../support/processes/loaded-files.ts'
 import { bareEnv } from '../support/processes/program.ts'
 import { builtFile } from '../support/tools/own-build.ts'
 import { program } from '../support/tools/programs.ts'
@@ -102,7 +103,7 @@ async function start(
     VERB=$1 exec '${await program('kubectl')}' "$@"`
   await writeFile(join(cwd, 'kubectl'), counting, { mode: 0o755 })
   await writeFile(join(cwd, 'token'), 'first')
-  const plugin = [process.execPath, await builtFile('kubectl-mint.js'), 'web', ...args]
+  const plugin = [process.execPath, REPORT_FETCH_API, await builtFile('kubectl-mint.js'), 'web', ...args]
   const [file = '', ...rest] = hasTerminal
     ? ['script', '-qec', plugin.map(shellQuote).join(' '), '/dev/null']
     : plugin
@@ -197,6 +198,16 @@ test.each([[['--wait']], [['-o=uri']], [['--', 'true']]])(
     expect(await lines('logins')).toHaveLength(1)
   },
 )
+
+test('a confirmed mint starts no kubectl for a request, and does not load the Fetch API', async () => {
+  const server = await startServer()
+  server.api.accountSet = 'orders'
+  const { result, lines } = await start(server, ['-o=password'], { user: { token: server.token } })
+  expect(await result).toEqual({ code: 0, stdout: 'hunter2\n', stderr: 'Warning: suspended\n' })
+  const requests = server.received.filter(({ url }) => !url.includes('watch=1'))
+  expect(requests.map(({ url }) => basename(url))).toEqual(['mint', 'web'])
+  expect((await lines('started')).toSorted()).toEqual(['config', 'proxy', 'version'])
+})
 
 test('reports a credential plugin that fails, and sends nothing', async () => {
   const server = await startServer()

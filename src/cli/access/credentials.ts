@@ -1,6 +1,8 @@
 /** Lists the Credentials through the mint service, with bounded memory. */
+
 import { send } from '../../client/call.ts'
 import type { Answer, Credential, CredentialList } from '../../client/client.ts'
+import { toExchange } from '../../client/exchange.ts'
 import { readPages } from '../../client/pages.ts'
 import { forEachLimited } from '../../core/concurrency.ts'
 import type { Fetch } from '../../core/deps.ts'
@@ -73,7 +75,13 @@ async function list({ fetch, group, serverCheck }: MintService, namespace: strin
   const last = await readPages(items, async (next): Promise<Answer<CredentialList>> => {
     const query = { limit: PAGE_SIZE, continue: next }
     const signal = AbortSignal.timeout(PAGE_TIMEOUT_MS)
-    const page = await send<CredentialList>(fetch, undefined, { url, apiVersion, kind: KIND, query, signal })
+    const page = await send<CredentialList>(toExchange(fetch), undefined, {
+      url,
+      apiVersion,
+      kind: KIND,
+      query,
+      signal,
+    })
     return page.ok ? { ...page, value: { ...page.value, items: page.value.items.map(trim) } } : page
   })
   if (last.ok) return { items, warnings: last.warnings }

@@ -1,6 +1,8 @@
 /** Checks a mint service that has no APIService, by calling it at `--server`. */
+
 import { send } from '../../client/call.ts'
 import type { CredentialList } from '../../client/client.ts'
+import { toExchange } from '../../client/exchange.ts'
 import type { Fetch } from '../../core/deps.ts'
 import { KUBE_ORIGIN } from '../../k8s/send.ts'
 import { ServerError } from '../../kubectl/server/error.ts'
@@ -37,7 +39,7 @@ export async function checkServer(
   const apiVersion = `${service.group}/v1alpha1`
   const path = `/apis/${apiVersion}${namespace ? `/namespaces/${namespace}` : ''}/credentials`
   const call = { url: `${KUBE_ORIGIN}${path}`, apiVersion, kind: 'CredentialList', query: { limit: 1 } }
-  const listed = await send<CredentialList>(service.fetch, undefined, call).finally(service.close)
+  const listed = await send<CredentialList>(toExchange(service.fetch), undefined, call).finally(service.close)
   if (!listed.ok) {
     const { failure } = listed
     if (failure.kind !== 'status' || failure.code !== 403)

@@ -1,5 +1,7 @@
 /** Connects a command to the mint service, either through the cluster's APIService or at the URL of `--server`. */
+
 import { isName } from '../../client/address.ts'
+import { type Exchange, toExchange, toFetch } from '../../client/exchange.ts'
 import type { Fetch } from '../../core/deps.ts'
 import { visible } from '../../core/text.ts'
 import { TIMEOUT_MS } from '../../k8s/client/client.ts'
@@ -72,16 +74,16 @@ export async function openMintService(
   cluster: Cluster,
 ): Promise<MintService> {
   if (!choice) {
-    const { fetch, mayBeMissing } = noticeMissingApi(cluster.fetch)
+    const { send: fetch, mayBeMissing } = noticeMissingApi(cluster.fetch)
     const advise = async () => mayBeMissing() && printKnativeAdvice(cluster.fetch, AGGREGATED_GROUP)
     return { fetch, group: AGGREGATED_GROUP, serverCheck: undefined, advise, close: () => undefined }
   }
 
   const server = await openServer(choice, cluster)
-  const limited: Fetch = (request) =>
-    cluster.fetch(new Request(request, { signal: AbortSignal.timeout(TIMEOUT_MS) }))
+  const limited: Exchange = (request) =>
+    toExchange(cluster.fetch)({ ...request, signal: AbortSignal.timeout(TIMEOUT_MS) })
   return {
-    fetch: (request) => server.fetch(request),
+    fetch: toFetch(server.exchange),
     group: choice.group,
     serverCheck: {
       url: choice.url,
@@ -99,7 +101,7 @@ export async function openMintService(
  */
 export async function printKnativeAdvice(fetch: Fetch, group: string): Promise<boolean> {
   const words = ['mintonce', ...process.argv.slice(2)]
-  const lines = await adviseOnKnative(fetch, { words, group })
+  const lines = await adviseOnKnative(toExchange(fetch), { words, group })
   if (lines.length > 0) printError(lines.map(visible).join('\n'))
   return lines.length > 0
 }

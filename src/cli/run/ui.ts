@@ -1,6 +1,7 @@
 /** `mintonce ui`: connects the web UI to a cluster, to the mint service at `--server`, or to both. */
 
 import { type Credential, createClient } from '../../client/client.ts'
+import { toFetch } from '../../client/exchange.ts'
 import type { Fetch } from '../../core/deps.ts'
 import { visible } from '../../core/text.ts'
 import { KUBE_ORIGIN } from '../../k8s/send.ts'
@@ -36,7 +37,7 @@ export async function runUi(command: UiCommand): Promise<void> {
   const cluster = await openOptionalCluster(command.cluster)
   const server = await openServer(choice, command.cluster)
   const group = command.group ?? choice.group
-  const mintService: Fetch = (request) => server.fetch(request)
+  const mintService = toFetch(server.exchange)
   try {
     const credentials = await requireWorkingServer(
       mintService,

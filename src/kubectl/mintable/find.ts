@@ -1,8 +1,9 @@
 /** Finds what the caller can mint, from their permissions and from the Credentials that they may read. */
+
 import { isName } from '../../client/address.ts'
 import { send } from '../../client/call.ts'
 import type { Credential } from '../../client/client.ts'
-import type { Fetch } from '../../core/deps.ts'
+import type { Exchange } from '../../client/exchange.ts'
 import { type Called, createCalls } from '../calls.ts'
 import type { Connection } from '../connection.ts'
 import { EXIT, KubectlError } from '../exit-codes.ts'
@@ -43,10 +44,10 @@ const AT_ONCE = 10
 const callsFor = ({ connection: { mintService, group } }: ClusterSearch, namespace: string, name = '') =>
   createCalls({ verb: 'mint', group, namespace, name, dryRun: true }, mintService, () => undefined)
 
-const fetchOf =
-  ({ connection, limitMs }: ClusterSearch): Fetch =>
+const exchangeOf =
+  ({ connection, limitMs }: ClusterSearch): Exchange =>
   (request) =>
-    connection.cluster.fetch(request, limitMs)
+    connection.cluster.exchange(request, limitMs)
 
 /**
  * Finds the caller's permissions and accounts in one namespace. Throws a KubectlError if the caller is not signed in,
@@ -102,7 +103,7 @@ function findPermissions(
   listed: readonly Credential[] | undefined,
 ): Promise<Permissions> {
   const { group, server } = cluster.connection
-  const askKubernetes = () => askForPermissions(fetchOf(cluster), { verb: 'mint', group, namespace })
+  const askKubernetes = () => askForPermissions(exchangeOf(cluster), { verb: 'mint', group, namespace })
   if (!server) return askKubernetes()
 
   const trial = (name: string) => tryToMint(cluster, namespace, name)
@@ -164,7 +165,7 @@ async function listNamespaces(cluster: ClusterSearch): Promise<readonly string[]
   const credentials = await callsFor(cluster, '').list(true, cluster.limitMs)
   if (credentials.ok) return [...new Set(credentials.value.map(({ metadata }) => metadata.namespace))]
   const call = { url: `${BASE_URL}/api/v1/namespaces`, apiVersion: 'v1', kind: 'NamespaceList' }
-  const namespaces = await send<NamespaceList>(fetchOf(cluster), undefined, call)
+  const namespaces = await send<NamespaceList>(exchangeOf(cluster), undefined, call)
   return namespaces.ok ? namespaces.value.items.map(({ metadata }) => metadata.name) : undefined
 }
 

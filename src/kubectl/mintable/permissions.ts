@@ -2,10 +2,11 @@
  * Asks Kubernetes which Credentials the caller may mint or revoke. Every authenticated user may review their own
  * permissions.
  */
+
 import { isName } from '../../client/address.ts'
 import { send } from '../../client/call.ts'
 import type { Answer } from '../../client/client.ts'
-import type { Fetch } from '../../core/deps.ts'
+import type { Exchange } from '../../client/exchange.ts'
 import { at, listAt } from '../../core/json.ts'
 import { matchesAction, namesInRule } from '../../k8s/rbac.ts'
 import type { PluginVerb } from '../flags.ts'
@@ -27,8 +28,8 @@ export type Permissions =
   /** The cluster does not answer the question. */
   | { readonly to: 'unknown' }
 
-export async function askForPermissions(fetch: Fetch, question: Question): Promise<Permissions> {
-  const answer = await review(fetch, 'SelfSubjectRulesReview', { namespace: question.namespace })
+export async function askForPermissions(exchange: Exchange, question: Question): Promise<Permissions> {
+  const answer = await review(exchange, 'SelfSubjectRulesReview', { namespace: question.namespace })
   if (!answer.ok) return { to: 'unknown' }
 
   const namesOfRules = listAt(answer.value, 'status', 'resourceRules')
@@ -38,7 +39,7 @@ export async function askForPermissions(fetch: Fetch, question: Question): Promi
 
   // A webhook authorizer, as on EKS and GKE, cannot list its rules. It still answers a single question.
   const isComplete = at(answer.value, 'status', 'incomplete') !== true
-  if (!isComplete && (await isAllowedAll(fetch, question))) return { to: 'all' }
+  if (!isComplete && (await isAllowedAll(exchange, question))) return { to: 'all' }
   return { to: 'names', names: [...new Set(namesOfRules.flat())].filter(isName).sort(), isComplete }
 }
 
@@ -49,14 +50,14 @@ const toAction = ({ verb, group }: Question) => ({
   subresource: verb,
 })
 
-async function isAllowedAll(fetch: Fetch, question: Question): Promise<boolean> {
+async function isAllowedAll(exchange: Exchange, question: Question): Promise<boolean> {
   const resourceAttributes = { ...toAction(question), namespace: question.namespace }
-  const answer = await review(fetch, 'SelfSubjectAccessReview', { resourceAttributes })
+  const answer = await review(exchange, 'SelfSubjectAccessReview', { resourceAttributes })
   return answer.ok && at(answer.value, 'status', 'allowed') === true
 }
 
-function review(fetch: Fetch, kind: string, spec: object): Promise<Answer<unknown>> {
+function review(exchange: Exchange, kind: string, spec: object): Promise<Answer<unknown>> {
   const apiVersion = 'authorization.k8s.io/v1'
   const url = `${BASE_URL}/apis/${apiVersion}/${kind.toLowerCase()}s`
-  return send(fetch, undefined, { url, apiVersion, kind, body: { apiVersion, kind, spec } })
+  return send(exchange, undefined, { url, apiVersion, kind, body: { apiVersion, kind, spec } })
 }

@@ -1,7 +1,8 @@
 /** `kubectl revoke --person USER --block`: creates the blocks with the caller's own Kubernetes credentials. */
+
 import type { Credential } from '../../client/client.ts'
+import { type Exchange, JSON_BODY } from '../../client/exchange.ts'
 import { forEachLimited } from '../../core/concurrency.ts'
-import type { Fetch } from '../../core/deps.ts'
 import { codeOf } from '../../core/error-code.ts'
 import { parseJson, textAt } from '../../core/json.ts'
 import { shellWord, toTimestamp } from '../../core/text.ts'
@@ -42,16 +43,16 @@ export async function blockPerson(
     return { blocked: [], lines: [line, NOT_COVERED], exits: [] }
   }
 
-  const fetch: Fetch = (request) => connection.cluster.fetch(request, search.timeoutMs ?? TIMEOUT_MS)
+  const exchange: Exchange = (request) => connection.cluster.exchange(request, search.timeoutMs ?? TIMEOUT_MS)
   const failures = new Map<string, KubectlError>()
   try {
     if (!connection.hasCluster) throw new KubectlError(EXIT.failed, 'a block requires a kubeconfig')
     // This comes first, so that a cluster that does not respond costs only one timeout.
-    const by = await askWhoAmI(fetch)
-    await confirmCluster(fetch, connection, orderForComparison(inTeams, { person }))
+    const by = await askWhoAmI(exchange)
+    await confirmCluster(exchange, connection, orderForComparison(inTeams, { person }))
     const block = { person, by, at: toTimestamp(Date.now()), reason: search.reason }
     await forEachLimited(namespaces, AT_ONCE, (namespace) =>
-      create(fetch, toBlockConfigMap(namespace, block), search).catch(
+      create(exchange, toBlockConfigMap(namespace, block), search).catch(
         (error) => void failures.set(namespace, toKubectlError(error)),
       ),
     )
@@ -68,36 +69,41 @@ export async function blockPerson(
   }
 }
 
-async function post(fetch: Fetch, path: string, object: object) {
-  const init = {
+async function post(exchange: Exchange, path: string, object: object) {
+  const request = {
     method: 'POST',
+    url: `${BASE_URL}${path}`,
+    headers: JSON_BODY,
     body: JSON.stringify(object),
-    headers: { 'Content-Type': 'application/json' },
   }
-  const response = await fetch(new Request(`${BASE_URL}${path}`, init))
-  return { status: response.status, body: parseJson(await response.text()) }
+  const { status, text } = await exchange(request)
+  return { status, body: parseJson(text) }
 }
 
 /** Returns the caller's Kubernetes username, or undefined if the cluster does not tell. */
-async function askWhoAmI(fetch: Fetch): Promise<string | undefined> {
+async function askWhoAmI(exchange: Exchange): Promise<string | undefined> {
   const apiVersion = 'authentication.k8s.io/v1'
   const review = { apiVersion, kind: 'SelfSubjectReview' }
-  const { body } = await post(fetch, `/apis/${apiVersion}/selfsubjectreviews`, review)
+  const { body } = await post(exchange, `/apis/${apiVersion}/selfsubjectreviews`, review)
   return textAt(body, 'status', 'userInfo', 'username')
 }
 
-/** Throws unless the mint service reads the cluster that `fetch` calls. In any other, a block would have no effect. */
-async function confirmCluster(fetch: Fetch, { server }: Cluster, credentials: readonly Credential[]) {
+/** Throws unless the mint service reads the cluster that `exchange` calls. In any other, a block would have no effect. */
+async function confirmCluster(exchange: Exchange, { server }: Cluster, credentials: readonly Credential[]) {
   if (!server || server.isTunneled) return
-  const comparison = await compareUntilKnown(fetch, credentials)
+  const comparison = await compareUntilKnown(exchange, credentials)
   if (comparison.is !== 'same')
     throw new KubectlError(EXIT.failed, describeComparison(server.options.url, comparison))
 }
 
 /** Creates a block. An existing one is left as it is, so that a repeated command keeps the first author and time. */
-async function create(fetch: Fetch, configMap: ReturnType<typeof toBlockConfigMap>, { dryRun }: Search) {
+async function create(
+  exchange: Exchange,
+  configMap: ReturnType<typeof toBlockConfigMap>,
+  { dryRun }: Search,
+) {
   const path = `/api/v1/namespaces/${configMap.metadata.namespace}/configmaps${dryRun ? '?dryRun=All' : ''}`
-  const { status, body } = await post(fetch, path, configMap)
+  const { status, body } = await post(exchange, path, configMap)
   if (textAt(body, 'kind') === 'ConfigMap' || textAt(body, 'reason') === 'AlreadyExists') return
   const why = textAt(body, 'message') ?? `the response (${status}) is not a ConfigMap`
   throw new KubectlError(BY_STATUS[status] ?? EXIT.failed, why)

@@ -9,7 +9,10 @@ import { needsRepeat, passwordStateOf } from './choose.ts'
 import type { Context } from './context.ts'
 import { explainDelivered, fullName, type Search } from './messages.ts'
 
-const AT_ONCE = 4
+/** How many revocations are sent at a time. The operator applies those that it finds together in one sweep. */
+const AT_ONCE = 16
+/** The same in later rounds. It is lower, because an overloaded server may have caused the failures. */
+const RETRIED_AT_ONCE = 4
 export const ROUNDS = 4
 export const RETRY_PAUSE_MS = 500
 
@@ -51,7 +54,7 @@ export async function revokeInRounds(
   context: Context,
 ): Promise<readonly Credential[]> {
   let latest = first
-  await revokeListed(first, progress, context)
+  await revokeListed(first, AT_ONCE, progress, context)
   for (let round = 1; round < ROUNDS; round += 1) {
     const transient = [...progress.failed.values()].filter(mayBeTransient)
     if (transient.length === 0) break
@@ -60,7 +63,7 @@ export async function revokeInRounds(
     if (!listed.ok) continue
     latest = listed.value
     await settleFailures(latest, progress, context)
-    await revokeListed(latest, progress, context)
+    await revokeListed(latest, RETRIED_AT_ONCE, progress, context)
   }
   return latest
 }
@@ -70,10 +73,11 @@ const mayBeTransient = ({ code }: Exit): boolean => WORTH_RETRYING.includes(code
 
 async function revokeListed(
   listed: readonly Credential[],
+  atOnce: number,
   { revoked, repeated, failed, toRepeat, obstacles, removed }: Progress,
   { search, revoke, report }: Context,
 ): Promise<void> {
-  await forEachLimited(listed, AT_ONCE, async (credential) => {
+  await forEachLimited(listed, atOnce, async (credential) => {
     const name = fullName(credential)
     const passwordState = passwordStateOf(credential, search.subject)
     if (passwordState === 'delivered')

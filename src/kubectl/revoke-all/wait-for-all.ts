@@ -18,7 +18,7 @@ import {
 import { fullName } from './messages.ts'
 import type { Progress } from './rounds.ts'
 
-const FIRST_PAUSE_MS = 100
+const FIRST_PAUSE_MS = 20
 const LONGEST_PAUSE_MS = 2000
 
 /**
@@ -49,12 +49,15 @@ export async function waitForAll(
   }
 
   try {
-    for (let pause = FIRST_PAUSE_MS; pending.size > 0; pause = Math.min(pause * 1.5, LONGEST_PAUSE_MS)) {
+    for (let pause = FIRST_PAUSE_MS; pending.size > 0; pause = Math.min(pause * 1.3, LONGEST_PAUSE_MS)) {
       const isLastRead = signal.aborted
+      const startedAt = performance.now()
       const listed = await list()
       if (listed.ok) hear(listed.value)
       if (isLastRead || (!listed.ok && listed.code === EXIT.forbidden)) break
-      if (pending.size > 0) await alarm.sleep(pause)
+      // Listing a large team is expensive, so the pause is at least as long as the list took.
+      const listMs = Math.min(performance.now() - startedAt, LONGEST_PAUSE_MS)
+      if (pending.size > 0) await alarm.sleep(Math.max(pause, listMs))
     }
     return results
   } finally {

@@ -1,5 +1,5 @@
 /** Tells a user who has given no `--server` that the cluster has no APIService, and how to call the mint service. */
-import type { Fetch } from '../../core/deps.ts'
+import { type Exchange, isOk } from '../../client/exchange.ts'
 import { at, listAt, parseJson, textAt } from '../../core/json.ts'
 import { shellWord } from '../../core/text.ts'
 import { BASE_URL } from '../kubectl.ts'
@@ -20,15 +20,15 @@ const TIMEOUT_MS = 5000
  * Notes whether a response suggests that the API is not served. kube-apiserver checks permissions first, so it responds
  * with 403 instead of 404 if a Role names only the other API group.
  */
-export function noticeMissingApi<Rest extends unknown[]>(
-  fetch: (request: Request, ...rest: Rest) => Promise<Response>,
+export function noticeMissingApi<Args extends unknown[], Answer extends { readonly status: number }>(
+  send: (...args: Args) => Promise<Answer>,
 ) {
   let wasServed = false
   let wasRejected = false
   return {
-    async fetch(request: Request, ...rest: Rest): Promise<Response> {
-      const response = await fetch(request, ...rest)
-      wasServed ||= response.ok
+    async send(...args: Args): Promise<Answer> {
+      const response = await send(...args)
+      wasServed ||= isOk(response)
       wasRejected ||= response.status === 403 || response.status === 404
       return response
     },
@@ -40,10 +40,13 @@ export function noticeMissingApi<Rest extends unknown[]>(
  * Returns advice on calling the mint service directly, if the cluster has Knative Serving and does not serve the API
  * group. Never rejects.
  */
-export async function adviseOnKnative(fetch: Fetch, invocation: Invocation): Promise<readonly string[]> {
-  const groups = listAt((await read(fetch, 'apis')).body, 'groups').map((group) => textAt(group, 'name'))
+export async function adviseOnKnative(
+  exchange: Exchange,
+  invocation: Invocation,
+): Promise<readonly string[]> {
+  const groups = listAt((await read(exchange, 'apis')).body, 'groups').map((group) => textAt(group, 'name'))
   if (!groups.includes(KNATIVE) || groups.includes(invocation.group)) return []
-  const { status, body } = await read(fetch, `apis/${KNATIVE}/v1/namespaces/mintonce/services/mintonce`)
+  const { status, body } = await read(exchange, `apis/${KNATIVE}/v1/namespaces/mintonce/services/mintonce`)
   if (status === 404) return []
   const situation =
     status === 200
@@ -94,13 +97,11 @@ function settingOf(service: unknown, name: string): string | undefined {
   )
 }
 
-async function read(fetch: Fetch, path: string): Promise<{ status?: number; body?: unknown }> {
+async function read(exchange: Exchange, path: string): Promise<{ status?: number; body?: unknown }> {
   try {
-    const response = await fetch(
-      new Request(`${BASE_URL}/${path}`, { signal: AbortSignal.timeout(TIMEOUT_MS) }),
-    )
-    const body = parseJson(await response.text())
-    return { status: response.status, body: response.ok ? body : undefined }
+    const signal = AbortSignal.timeout(TIMEOUT_MS)
+    const response = await exchange({ method: 'GET', url: `${BASE_URL}/${path}`, signal })
+    return { status: response.status, body: isOk(response) ? parseJson(response.text) : undefined }
   } catch {
     return {}
   }

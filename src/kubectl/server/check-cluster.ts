@@ -44,7 +44,7 @@ export function createClusterCheck(command: Issue, { connection, calls, say }: C
     if (server?.isTunneled) return { is: 'same' }
     const credential = read ?? (await calls.get(timeoutMs))
     compared = credential.ok
-      ? await compareWithCluster((request) => cluster.fetch(request, timeoutMs), credential.value)
+      ? await compareWithCluster((request) => cluster.exchange(request, timeoutMs), credential.value)
       : { is: 'unknown', why: 'the Credential cannot be read' }
     return compared
   }

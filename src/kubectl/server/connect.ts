@@ -1,8 +1,13 @@
 /** Calls the mint service at `--server` with the caller's token. The credentials of a kubeconfig never go there. */
+
+import type { IncomingMessage } from 'node:http'
 import { isIP } from 'node:net'
+import { text as readText } from 'node:stream/consumers'
 import { isRedirect } from '../../client/advice.ts'
+import { JSON_BODY, type PlainRequest, type PlainResponse } from '../../client/exchange.ts'
 import { codeOf, isUntrusted, wasNeverSent } from '../../core/error-code.ts'
 import { parseJson, textAt } from '../../core/json.ts'
+import { timeLimit } from '../../core/time-limit.ts'
 import type { Env } from '../../k8s/node-files.ts'
 import { createHttpsClient, type HeaderLists, type TlsOptions } from '../../k8s/node-https.ts'
 import { VERSION } from '../../version.ts'
@@ -20,7 +25,7 @@ export interface Server {
    * Sends a request to the server, ignoring the origin of its URL. Rejects with a ServerError if it is certain that
    * nothing was changed.
    */
-  readonly fetch: (request: Request, timeoutMs?: number) => Promise<Response>
+  readonly exchange: (request: PlainRequest, timeoutMs?: number) => Promise<PlainResponse>
   /** A digest of the identity in the token. */
   readonly identify: () => string
   /** Lets the next run of a token command use the terminal, if there is one. */
@@ -56,44 +61,51 @@ export async function connectToServer(options: ServerOptions, context: Context):
   const address = tunnel ? `${url.protocol}//${tunnel.host}:${tunnel.port}${url.pathname}` : url.href
   const client = createHttpsClient(address, tls)
 
-  async function send(request: Request, token: string, timeoutMs: number): Promise<Response> {
+  async function send(request: PlainRequest, token: string, timeoutMs: number): Promise<PlainResponse> {
+    const { method, body = '' } = request
     const headers = {
+      'user-agent': `kubectl-mintonce/${VERSION}`,
+      ...request.headers,
       ...context.headers,
       // A gateway routes by this header, also at the end of a tunnel.
       host: url.host,
       authorization: `Bearer ${token}`,
-      'user-agent': request.headers.get('User-Agent') ?? `kubectl-mintonce/${VERSION}`,
     }
-    const signal = AbortSignal.any([request.signal, AbortSignal.timeout(timeoutMs)])
-    const response = await client.fetch(new Request(request, { signal }), headers).catch((error: unknown) => {
-      throw wasNeverSent(error) ? explainUnsent(error, options) : error
-    })
-    return response.status >= 300 && response.status < 500 ? checkRejection(response, url) : response
+    const { signal, clear } = timeLimit(timeoutMs, request.signal)
+    const response = await client
+      .open(request.url, { method, headers, body, signal })
+      .then(readResponse, (error: unknown) => {
+        throw wasNeverSent(error) ? explainUnsent(error, options) : error
+      })
+      .finally(clear)
+    if (response.status >= 300 && response.status < 500) checkRejection(response, url)
+    return response
   }
 
   /**
    * Sends a request with the current token. If `--token-command` provides a new one, it retries once, but only after
    * the mint service's own 401, which proves that nothing was changed.
    */
-  async function fetch(request: Request, timeoutMs = DEFAULT_TIMEOUT_MS): Promise<Response> {
+  async function exchange(request: PlainRequest, timeoutMs = DEFAULT_TIMEOUT_MS): Promise<PlainResponse> {
     let token = await tokens.get()
-    let response = await send(tokens.replace ? request.clone() : request, token, timeoutMs)
+    let response = await send(request, token, timeoutMs)
     if (response.status !== 401) return response
-    let reason = await readStatusMessage(response)
+    let reason = readStatusMessage(response)
     const next = reason === undefined ? token : ((await tokens.replace?.(token)) ?? token)
     if (next !== token) {
       token = next
       response = await send(request, token, timeoutMs)
       if (response.status !== 401) return response
-      reason = await readStatusMessage(response)
+      reason = readStatusMessage(response)
     }
     const message = explainRejection(token, tokens, reason)
-    return Response.json({ kind: 'Status', code: 401, reason: 'Unauthorized', message }, { status: 401 })
+    const text = JSON.stringify({ kind: 'Status', code: 401, reason: 'Unauthorized', message })
+    return { status: 401, headers: JSON_BODY, text }
   }
 
   return {
     options,
-    fetch,
+    exchange,
     identify: () => identity,
     allowSignIn: () => tokens.allowSignIn?.(),
     isTunneled: tunnel !== undefined,
@@ -117,9 +129,18 @@ async function openTokens(options: ServerOptions, context: Context): Promise<Tok
   return { flag: '--token-file', get }
 }
 
+async function readResponse(incoming: IncomingMessage): Promise<PlainResponse> {
+  const headers = Object.entries(incoming.headers).map(([name, value]) => [name, String(value)])
+  return {
+    status: incoming.statusCode ?? 0,
+    headers: Object.fromEntries(headers),
+    text: await readText(incoming),
+  }
+}
+
 /** Returns the message of a Status, or undefined if the response is not a Status, as when a gateway has sent it. */
-async function readStatusMessage(response: Response): Promise<string | undefined> {
-  const body = parseJson(await response.text())
+function readStatusMessage({ text }: PlainResponse): string | undefined {
+  const body = parseJson(text)
   return textAt(body, 'kind') === 'Status' ? (textAt(body, 'message') ?? '') : undefined
 }
 
@@ -155,21 +176,18 @@ function explainUnsent(error: unknown, { url, caFile }: ServerOptions): ServerEr
   )
 }
 
-/** Passes on a rejection by the mint service, and any 401. Throws a ServerError if something else has responded. */
-async function checkRejection(response: Response, url: URL): Promise<Response> {
-  const { status, headers } = response
-  const text = await response.text()
+/** Accepts a rejection by the mint service, and any 401. Throws a ServerError if something else has responded. */
+function checkRejection({ status, headers, text }: PlainResponse, url: URL): void {
   if (isRedirect(status)) {
     // The rest of the address may hold a secret of a sign-in page.
-    const origin = URL.parse(headers.get('Location') ?? '', url.href)?.origin
+    const origin = URL.parse(headers.location ?? '', url.href)?.origin
     const where = origin && origin !== url.origin ? ` to ${origin}` : ''
     throw new ServerError(
       EXIT.failed,
       `${url.origin} responded with a redirect (${status})${where}, and a token never follows one. Set --server to the address of the mint service itself`,
     )
   }
-  if (status === 401 || textAt(parseJson(text), 'kind') === 'Status')
-    return new Response(text, { status, headers })
+  if (status === 401 || textAt(parseJson(text), 'kind') === 'Status') return
   const advice =
     status === 431
       ? 'The headers are too large for it, so check the length of the token'

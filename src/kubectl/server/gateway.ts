@@ -2,7 +2,7 @@
  * Finds the Service whose pods receive the requests for a Service name. The Service of a Knative route has no pods. It is
  * either an ExternalName of the gateway, or headless with the cluster IP of the gateway as its endpoint.
  */
-import type { Fetch } from '../../core/deps.ts'
+import { type Exchange, isOk } from '../../client/exchange.ts'
 import { parseJson, textAt } from '../../core/json.ts'
 import { parseServiceHost } from '../../core/service-host.ts'
 import { type EndpointSlice, slicesOf } from '../../k8s/endpoint-slices.ts'
@@ -24,14 +24,14 @@ interface Service {
  * Returns the target if it has its own pods, and otherwise the Service that it leads to. Throws a KubectlError if that
  * cannot be determined.
  */
-export async function findGateway(fetch: Fetch, target: ServicePort): Promise<ServicePort> {
+export async function findGateway(exchange: Exchange, target: ServicePort): Promise<ServicePort> {
   const { namespace, name, port } = target
-  const { spec } = await read<Service>(fetch, `api/v1/namespaces/${namespace}/services/${name}`)
+  const { spec } = await read<Service>(exchange, `api/v1/namespaces/${namespace}/services/${name}`)
   if (Object.keys(spec.selector ?? {}).length > 0) return target
   if (spec.externalName) return followExternalName(target, spec.externalName)
 
   const slicesPath = `apis/discovery.k8s.io/v1/namespaces/${namespace}/endpointslices`
-  const slices = await list<EndpointSlice>(fetch, slicesPath, { labelSelector: slicesOf(name) })
+  const slices = await list<EndpointSlice>(exchange, slicesPath, { labelSelector: slicesOf(name) })
   const [endpoint] = slices.flatMap(({ endpoints }) => endpoints ?? [])
   if (endpoint?.targetRef?.kind === 'Pod') return target
   const [address] = endpoint?.addresses ?? []
@@ -41,7 +41,7 @@ export async function findGateway(fetch: Fetch, target: ServicePort): Promise<Se
       'has no endpoints, as with a service mesh or before Knative reports it as ready',
     )
 
-  const services = await list<Service>(fetch, 'api/v1/services', {
+  const services = await list<Service>(exchange, 'api/v1/services', {
     fieldSelector: `spec.clusterIP=${address}`,
   })
   const gateway = services.find((service) => service.spec.clusterIP === address)
@@ -59,14 +59,18 @@ function followExternalName(target: ServicePort, host: string): ServicePort {
 const unsupported = ({ namespace, name }: ServicePort, problem: string): KubectlError =>
   new KubectlError(EXIT.failed, `the Service ${namespace}/${name} ${problem}`)
 
-async function list<T>(fetch: Fetch, path: string, query: Record<string, string>): Promise<readonly T[]> {
-  return (await read<{ items: T[] }>(fetch, `${path}?${new URLSearchParams(query)}`)).items
+async function list<T>(
+  exchange: Exchange,
+  path: string,
+  query: Record<string, string>,
+): Promise<readonly T[]> {
+  return (await read<{ items: T[] }>(exchange, `${path}?${new URLSearchParams(query)}`)).items
 }
 
-async function read<T>(fetch: Fetch, path: string): Promise<T> {
-  const response = await fetch(new Request(`${BASE_URL}/${path}`))
-  const body = parseJson(await response.text())
-  if (response.ok && body !== undefined) return body as T
+async function read<T>(exchange: Exchange, path: string): Promise<T> {
+  const response = await exchange({ method: 'GET', url: `${BASE_URL}/${path}` })
+  const body = parseJson(response.text)
+  if (isOk(response) && body !== undefined) return body as T
   const message = textAt(body, 'message') ?? `the cluster responded with ${response.status}`
   throw new KubectlError(BY_STATUS[response.status] ?? EXIT.failed, message)
 }

@@ -2,8 +2,9 @@
  * Checks a cluster that `--context`, `--cluster` or `--kubeconfig` names, although the requests go to a server. With
  * `MINTONCE_SERVER` exported for staging, `--context prod` would otherwise be ignored.
  */
+
 import type { Credential } from '../../client/client.ts'
-import type { Fetch } from '../../core/deps.ts'
+import type { Exchange } from '../../client/exchange.ts'
 import { whenAborted } from '../../core/time-limit.ts'
 import type { Env } from '../../k8s/node-files.ts'
 import { EXIT, KubectlError } from '../exit-codes.ts'
@@ -32,7 +33,7 @@ interface Options {
   /** The flags for kubectl. */
   readonly flags: readonly string[]
   /** Opens the cluster of the flags, without a prompt. */
-  readonly open: () => Promise<Pick<Transport, 'fetch'>>
+  readonly open: () => Promise<Pick<Transport, 'exchange'>>
 }
 
 const CLUSTER_FLAGS = ['context', 'cluster', 'kubeconfig']
@@ -117,17 +118,17 @@ async function openAndCompare(
   signal: AbortSignal,
 ): Promise<Comparison> {
   const [cluster, credentials] = await Promise.all([open(), read(signal)])
-  return compareUntilKnown((request) => cluster.fetch(new Request(request, { signal })), credentials)
+  return compareUntilKnown((request) => cluster.exchange({ ...request, signal }), credentials)
 }
 
-/** Compares the first few Credentials with the cluster that `fetch` calls, until one of them decides. */
+/** Compares the first few Credentials with the cluster that `exchange` calls, until one of them decides. */
 export async function compareUntilKnown(
-  fetch: Fetch,
+  exchange: Exchange,
   credentials: readonly Credential[],
 ): Promise<Comparison> {
   let comparison: Comparison = { is: 'unknown', why: 'no Credential could be read to compare them' }
   for (const credential of credentials.slice(0, MAX_CREDENTIALS)) {
-    comparison = await compareWithCluster(fetch, credential)
+    comparison = await compareWithCluster(exchange, credential)
     if (comparison.is === 'same' || comparison.is === 'different') break
   }
   return comparison

@@ -2,8 +2,9 @@
  * Checks that `--server` and the kubeconfig belong to the same cluster. A Credential has the UID of its account Secret,
  * which no other cluster has, not even one that was restored from a backup.
  */
+
 import { type Credential, createClient } from '../../client/client.ts'
-import type { Fetch } from '../../core/deps.ts'
+import { type Exchange, isOk } from '../../client/exchange.ts'
 import { parseJson, textAt } from '../../core/json.ts'
 import { toMemberCredential } from '../../core/person-names.ts'
 import { METADATA_ONLY } from '../../k8s/media-types.ts'
@@ -30,20 +31,20 @@ export interface ServerCheck {
 }
 
 /**
- * Compares the UID of a Credential with that of its account Secret in the cluster that `fetch` calls, or with the
+ * Compares the UID of a Credential with that of its account Secret in the cluster that `exchange` calls, or with the
  * cluster's own Credential if the Secret is forbidden. A failed read is returned as a result. Only a missing or invalid
  * kubeconfig throws.
  */
-export async function compareWithCluster(fetch: Fetch, credential: Credential): Promise<Comparison> {
+export async function compareWithCluster(exchange: Exchange, credential: Credential): Promise<Comparison> {
   const { namespace, uid } = credential.metadata
   const results: SecretComparison[] = []
   for (const name of secretNamesOf(credential)) {
-    const result = await compareSecret(fetch, { namespace, name, uid })
+    const result = await compareSecret(exchange, { namespace, name, uid })
     if (result.is === 'same') return result
     results.push(result)
   }
   const byCredential =
-    results.some(({ isForbidden }) => isForbidden) && (await compareCredential(fetch, credential))
+    results.some(({ isForbidden }) => isForbidden) && (await compareCredential(exchange, credential))
   if (byCredential) return byCredential
   // A Secret that cannot be read may be the one that matches.
   const [first] = ['unknown', 'different', 'absent'].flatMap((kind) =>
@@ -65,9 +66,12 @@ function secretNamesOf({ metadata: { name }, spec: { team, person, user } }: Cre
  * Compares a Credential with the one that the cluster's APIService serves. Returns undefined if there is none to compare,
  * as on Knative.
  */
-async function compareCredential(fetch: Fetch, credential: Credential): Promise<Comparison | undefined> {
+async function compareCredential(
+  exchange: Exchange,
+  credential: Credential,
+): Promise<Comparison | undefined> {
   const { namespace, name, uid } = credential.metadata
-  const read = await createClient({ baseUrl: BASE_URL, fetch, group: AGGREGATED_GROUP }).get({
+  const read = await createClient({ baseUrl: BASE_URL, exchange, group: AGGREGATED_GROUP }).get({
     namespace,
     name,
   })
@@ -86,16 +90,17 @@ const memberOf = ({ spec, status }: Credential): string | undefined =>
 type SecretComparison = Comparison & { readonly isForbidden?: true }
 
 async function compareSecret(
-  fetch: Fetch,
+  exchange: Exchange,
   { namespace, name, uid }: { readonly namespace: string; readonly name: string; readonly uid: string },
 ): Promise<SecretComparison> {
   const secret = `the Secret ${namespace}/${name}`
   const url = `${BASE_URL}/api/v1/namespaces/${encodeURIComponent(namespace)}/secrets/${encodeURIComponent(name)}`
   try {
-    const response = await fetch(new Request(url, { headers: { Accept: METADATA_ONLY } }))
-    const found = textAt(parseJson(await response.text()), 'metadata', 'uid')
-    if (response.ok && found === uid) return { is: 'same' }
-    if (response.ok && found) return { is: 'different', why: `${secret} has another UID than its Credential` }
+    const response = await exchange({ method: 'GET', url, headers: { accept: METADATA_ONLY } })
+    const found = textAt(parseJson(response.text), 'metadata', 'uid')
+    if (isOk(response) && found === uid) return { is: 'same' }
+    if (isOk(response) && found)
+      return { is: 'different', why: `${secret} has another UID than its Credential` }
     if (response.status === 404) return { is: 'absent', why: `the cluster does not have ${secret}` }
     if (response.status === 403) return { is: 'unknown', why: `you may not get ${secret}`, isForbidden: true }
     return { is: 'unknown', why: `${secret} cannot be read (${response.status})` }

@@ -25,7 +25,7 @@ export async function openServerTunnel(
 ): Promise<Tunnel> {
   try {
     const kubectl = await open(flags, true)
-    const { namespace, name, port } = await findGateway((request) => kubectl.fetch(request), target)
+    const { namespace, name, port } = await findGateway((request) => kubectl.exchange(request), target)
     return await openTunnel(toForward(name, port), { kubectl, namespace, flags }, ({ message }) =>
       say(message),
     )

@@ -1,4 +1,5 @@
 /** Finds the pod and the port behind `--forward`, as `kubectl port-forward` does in the usual cases. It also finds those of a Service without a selector. */
+import { isOk } from '../../client/exchange.ts'
 import { type EndpointSlice, listReadyPods, slicesOf } from '../../k8s/endpoint-slices.ts'
 import type { Forward } from '../../k8s/node-route.ts'
 import { BASE_URL, type Kubectl } from '../kubectl.ts'
@@ -51,16 +52,15 @@ const FINDERS: readonly (readonly [type: RegExp, finder: Finder])[] = [
  * kubectl: another type, a rejected request, an unknown port, or no running pod.
  */
 export async function findPod(
-  { fetch }: Pick<Kubectl, 'fetch'>,
+  { exchange }: Pick<Kubectl, 'exchange'>,
   namespace: string,
   forward: Pick<Forward, 'resource' | 'port'>,
   signal: AbortSignal,
 ): Promise<{ readonly name: string; readonly port: number } | undefined> {
   const read: Read = async <T>(path: string, api = 'api/v1') => {
-    const response = await fetch(
-      new Request(`${BASE_URL}/${api}/namespaces/${namespace}/${path}`, { signal }),
-    )
-    return response.ok ? ((await response.json()) as T) : undefined
+    const url = `${BASE_URL}/${api}/namespaces/${namespace}/${path}`
+    const response = await exchange({ method: 'GET', url, signal })
+    return isOk(response) ? (JSON.parse(response.text) as T) : undefined
   }
   const [name = '', type = 'pod'] = forward.resource.split('/').reverse()
   const [, finder] = FINDERS.find(([names]) => names.test(type)) ?? []

@@ -15,3 +15,10 @@ export async function filesLoadedBy(dist: string, entry: string, lazy = false): 
   }
   return [...loaded]
 }
+
+const REPORTER = `process.on('exit', () => {
+  if (process.moduleLoadList.some((name) => name.includes('undici'))) console.error('loaded the Fetch API')
+})`
+
+/** A flag for Node. The process then writes a line to standard error if it has loaded the Fetch API. */
+export const REPORT_FETCH_API = `--import=data:text/javascript,${encodeURIComponent(REPORTER)}`

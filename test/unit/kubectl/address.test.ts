@@ -1,4 +1,5 @@
 import { afterEach, beforeEach, expect, test, vi } from 'vitest'
+import { toExchange } from '../../../src/client/exchange.ts'
 import { atEndOfRoute, findRoute } from '../../../src/kubectl/address.ts'
 
 const POOLER = { address: 'postgresql://pooler.shop.svc:6432/app', tls: { mode: 'require' } }
@@ -13,11 +14,11 @@ const SERVICE_TYPES: Record<string, string> = {
 const at = (host: string) => ({ address: `postgresql://${host}:5432/app` })
 const resolve = async (host: string) => host === 'on-vpn.db' || Promise.reject(new Error('ENOTFOUND'))
 const kubectl = {
-  async fetch({ url }: Request) {
+  exchange: toExchange(async ({ url }) => {
     if (url.endsWith('/denied')) return Response.json({}, { status: 403 })
     const type = SERVICE_TYPES[url.split('/namespaces/db/services/')[1] ?? '']
     return Response.json({ spec: { type } }, { status: type ? 200 : 404 })
-  },
+  }),
 }
 
 beforeEach(() => void vi.stubEnv('KUBERNETES_SERVICE_HOST', undefined))

@@ -48,7 +48,7 @@ export interface Hooks {
   readonly response?: object
 }
 
-function serve(items: Anything[], { onRevoke, onList, onCluster, warning, response }: Hooks) {
+export function serve(items: Anything[], { onRevoke, onList, onCluster, warning, response }: Hooks = {}) {
   function list(url: URL, namespace: string | undefined): Response {
     const shown = items.filter(({ metadata }) => !namespace || metadata.namespace === namespace)
     const start = Number(url.searchParams.get('continue'))

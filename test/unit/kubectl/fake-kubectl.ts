@@ -1,3 +1,5 @@
+import { toExchange } from '../../../src/client/exchange.ts'
+
 export const statusOf = (code: number, reason: string, message: string): Response =>
   Response.json(
     { kind: 'Status', apiVersion: 'v1', metadata: {}, status: 'Failure', message, reason, code },
@@ -14,7 +16,7 @@ export function fakeKubectl(respond: (request: Request) => Response | Promise<Re
   }
   const open = async (flags: readonly string[]) => {
     opened.push(flags)
-    return { namespace, isUnattended: true, fetch }
+    return { namespace, isUnattended: true, exchange: toExchange(fetch) }
   }
   return { open, opened, requests }
 }

@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest'
+import { toExchange } from '../../../src/client/exchange.ts'
 import { findPod } from '../../../src/kubectl/tunnel/find-pod.ts'
 import { statusOf } from './fake-kubectl.ts'
 
@@ -66,7 +67,12 @@ async function fetch({ url }: Request) {
 
 async function find(target: string) {
   const [resource = '', port = ''] = target.split(':')
-  const found = await findPod({ fetch }, 'shop', { resource, port }, new AbortController().signal)
+  const found = await findPod(
+    { exchange: toExchange(fetch) },
+    'shop',
+    { resource, port },
+    new AbortController().signal,
+  )
   return found && `${found.name}:${found.port}`
 }
 

@@ -1,4 +1,5 @@
 import { expect, onTestFinished, test, vi } from 'vitest'
+import { toExchange } from '../../../src/client/exchange.ts'
 import { mayLagBehind } from '../../../src/kubectl/replica-lag.ts'
 
 const ADDRESS = 'postgresql://orders.db.svc:5432/app'
@@ -38,6 +39,8 @@ test.each([
       status: { username: 'web', issuedAt: 'now', address },
       borrowed: { ageMs, keep: false },
     }
-    expect(await mayLagBehind(route, password, { fetch }, new AbortController().signal)).toBe(expected)
+    expect(
+      await mayLagBehind(route, password, { exchange: toExchange(fetch) }, new AbortController().signal),
+    ).toBe(expected)
   },
 )

@@ -1,5 +1,7 @@
 /** The plug-ins in front of the real function. The team has no AccountSet, so nothing applies a change. */
+
 import { expect, test } from 'vitest'
+import { toExchange } from '../../../src/client/exchange.ts'
 import { createCalls } from '../../../src/kubectl/calls.ts'
 import { revokeAfterCommand } from '../../../src/kubectl/revoke-after-command.ts'
 import { callOver } from '../../support/in-memory/app-over.ts'
@@ -27,7 +29,7 @@ async function start() {
   const said: string[] = []
   const say = (line: string) => void said.push(line)
   const command: Anything = { verb: 'mint', name, namespace: TENANT, group, target: { flags: [] } }
-  const calls = createCalls(command, { namespace: TENANT, fetch } as Anything, say)
+  const calls = createCalls(command, { exchange: toExchange(fetch) }, say)
   async function endCommand(expected = 'failed'): Promise<string> {
     const revocation = await revokeAfterCommand({ minted, isLeftOver: () => false }, { command, calls, say })
     expect(revocation).toBe(expected)

@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest'
+import type { PlainRequest } from '../../../src/client/exchange.ts'
 import { markNeverSent } from '../../../src/core/error-code.ts'
 import { whenAborted } from '../../../src/core/time-limit.ts'
 import { EXIT, KubectlError } from '../../../src/kubectl/exit-codes.ts'
@@ -14,10 +15,10 @@ function cluster(outcomes: Outcome[], { canStart = true, hasFirst = false } = {}
   const sent: string[] = []
   let starts = 0
   const sender = (name: string) => ({
-    async fetch(request: Request, signal?: unknown) {
-      sent.push(`${name} ${request.method}${await request.text()}`)
+    async exchange({ method, body = '', signal }: PlainRequest) {
+      sent.push(`${name} ${method}${body}`)
       const outcome = outcomes.shift() ?? 200
-      if (typeof outcome === 'number') return new Response(null, { status: outcome })
+      if (typeof outcome === 'number') return { status: outcome, headers: {}, text: '' }
       if (outcome === 'silent') return whenAborted(signal as AbortSignal)
       if (outcome === 'unreachable') throw new KubectlError(EXIT.unavailable, 'i/o timeout')
       throw outcome === 'unsent' ? markNeverSent(new Error()) : new Error()
@@ -33,9 +34,8 @@ function cluster(outcomes: Outcome[], { canStart = true, hasFirst = false } = {}
     ...shared,
     sent,
     starts: () => starts,
-    read: (signal: AbortSignal | null = null) => shared.fetch(new Request(BASE_URL, { signal })),
-    write: (timeoutMs?: number) =>
-      shared.fetch(new Request(BASE_URL, { method: 'POST', body: '{}' }), timeoutMs),
+    read: (signal?: AbortSignal) => shared.exchange({ method: 'GET', url: BASE_URL, signal }),
+    write: (timeoutMs?: number) => shared.exchange({ method: 'POST', url: BASE_URL, body: '{}' }, timeoutMs),
   }
 }
 

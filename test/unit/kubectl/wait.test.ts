@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest'
+import { toExchange } from '../../../src/client/exchange.ts'
 import { run } from '../../../src/kubectl/run.ts'
 import { waitUntilApplied } from '../../../src/kubectl/wait.ts'
 import type { Anything } from '../../support/kube.ts'
@@ -66,7 +67,7 @@ async function runWith(verb: 'mint' | 'revoke', args: string[], reads: object[])
   }
   const ended = await run(verb, args, {
     env: {},
-    open: async () => ({ namespace: 'a', fetch }),
+    open: async () => ({ namespace: 'a', exchange: toExchange(fetch) }),
     print: async (text) => say(text),
     say,
     findStdoutProblem: () => undefined,

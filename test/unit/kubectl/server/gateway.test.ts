@@ -1,5 +1,7 @@
 /** The Services are those of `MakeK8sService` in knative.dev/serving/pkg/reconciler/route/resources. */
+
 import { expect, test } from 'vitest'
+import { toExchange } from '../../../../src/client/exchange.ts'
 import { findGateway } from '../../../../src/kubectl/server/gateway.ts'
 import { statusOf } from '../fake-kubectl.ts'
 
@@ -14,10 +16,13 @@ const find = (
   endpoints?: readonly object[],
   listServices = () => Response.json({ items: [OTHER, GATEWAY] }),
 ) =>
-  findGateway(async ({ url }) => {
-    if (url.endsWith('/namespaces/mintonce/services/mintonce')) return Response.json({ spec })
-    return url.includes('/endpointslices?') ? Response.json({ items: [{ endpoints }] }) : listServices()
-  }, TARGET)
+  findGateway(
+    toExchange(async ({ url }) => {
+      if (url.endsWith('/namespaces/mintonce/services/mintonce')) return Response.json({ spec })
+      return url.includes('/endpointslices?') ? Response.json({ items: [{ endpoints }] }) : listServices()
+    }),
+    TARGET,
+  )
 
 test('follows an ExternalName to the gateway', async () => {
   const externalName = 'kourier-internal.kourier-system.svc.cluster.local'

@@ -1,7 +1,9 @@
 /** A flag names a cluster, while the requests go to a server. */
+
 import { writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { beforeEach, describe, expect, test, vi } from 'vitest'
+import { toExchange } from '../../../../src/client/exchange.ts'
 import { EXIT, KubectlError } from '../../../../src/kubectl/exit-codes.ts'
 import type { PluginVerb } from '../../../../src/kubectl/flags.ts'
 import { run } from '../../../../src/kubectl/run.ts'
@@ -63,10 +65,10 @@ async function runPlugin(line: string, cluster: Cluster) {
       if (flags.includes('--context=typo')) throw new KubectlError(EXIT.usage, 'error: no such context')
       return {
         namespace: 'db',
-        async fetch({ url }) {
+        exchange: toExchange(async ({ url }) => {
           reads.push(options)
           return cluster(url.split('/').at(-1) ?? '')
-        },
+        }),
       }
     },
     print: async () => undefined,
@@ -197,7 +199,7 @@ describe("under a team's name, another UID", () => {
   ])('%s', async (_, ofServer, ofCluster, is) => {
     const cluster = withCredentials(() => asCredential(ofCluster))
     const fetch = async ({ url }: Request) => cluster(url.split('/').at(-1) ?? '')
-    expect(await compareWithCluster(fetch, ofServer)).toMatchObject({ is })
+    expect(await compareWithCluster(toExchange(fetch), ofServer)).toMatchObject({ is })
   })
 })
 
@@ -213,7 +215,8 @@ test.each(['the kubeconfig', 'the server', 'the cluster'])(
   async (slow) => {
     const step = <T>(name: string, result: T) =>
       new Promise<T>((resolve) => (name === slow ? setImmediate(() => timeLimit.abort()) : resolve(result)))
-    const open = () => step('the kubeconfig', { fetch: () => step('the cluster', withUid('other')) })
+    const open = () =>
+      step('the kubeconfig', { exchange: toExchange(() => step('the cluster', withUid('other'))) })
     const named = findNamedCluster({
       url: 'https://staging',
       given: {},

@@ -3,6 +3,7 @@
 import { readFile, rm, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { describe, expect, test } from 'vitest'
+import { toFetch } from '../../../../src/client/exchange.ts'
 import type { PluginVerb } from '../../../../src/kubectl/flags.ts'
 import { run } from '../../../../src/kubectl/run.ts'
 import { connectToServer } from '../../../../src/kubectl/server/connect.ts'
@@ -126,7 +127,7 @@ test('reads a regular file before each call, and keeps the last token while the 
     () => rm(tokenFile),
   ]) {
     await change()
-    await (await server.fetch(new Request(`${url}${PATH}`))).text()
+    await (await toFetch(server.exchange)(new Request(`${url}${PATH}`))).text()
   }
   server.close()
   expect(received.map(({ headers }) => headers.authorization)).toEqual(Array(3).fill('Bearer second'))

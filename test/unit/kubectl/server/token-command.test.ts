@@ -1,7 +1,9 @@
 /** `--token-command` with real shell commands, against a server on loopback. Only the date is faked. */
+
 import { readFile, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { afterEach, beforeEach, describe, expect, onTestFinished, test, vi } from 'vitest'
+import { toFetch } from '../../../../src/client/exchange.ts'
 import { connectToServer } from '../../../../src/kubectl/server/connect.ts'
 import type { Anything } from '../../../support/kube.ts'
 import { answerJson, serve, temporaryFolder } from '../../../support/network/loopback.ts'
@@ -44,7 +46,9 @@ async function setUp(firstScript: string) {
 
   /** Resolves to the status, or to the message of a 401. */
   async function post(): Promise<number | string> {
-    const response = await server.fetch(new Request(`${url}/revoke`, { method: 'POST', body: '{"spec":{}}' }))
+    const response = await toFetch(server.exchange)(
+      new Request(`${url}/revoke`, { method: 'POST', body: '{"spec":{}}' }),
+    )
     const { message }: Anything = await response.json()
     expect(String(message)).not.toContain(SECRET)
     return message ?? response.status
