@@ -28,7 +28,7 @@ async function compareWithStored(
 }
 
 export const confirmed: Row = async (bench) => {
-  const size = bench.isQuick ? 100 : 100
+  const size = bench.isQuick ? 3 : 100
   const site = await startSite(bench, { folder: await workFolder(bench) })
   await createNamespace(site.cluster, NAMESPACE)
   const small = await prepareMintonce(bench, site, 2)

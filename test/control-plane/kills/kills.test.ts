@@ -112,7 +112,11 @@ function drawKill(random: Random, round: number, plans: readonly Plan[]): Kill {
  * Calls `kill` at the chosen write, and resolves to its result. The operator gets no answer from then on, until the hooks
  * are removed with `release`.
  */
-function interrupt({ hooks, disconnect }: StatementProxy, { write, isDelivered }: Kill, kill: () => Promise<unknown>) {
+function interrupt(
+  { hooks, disconnect }: StatementProxy,
+  { write, isDelivered }: Kill,
+  kill: () => Promise<unknown>,
+) {
   const released = Promise.withResolvers<void>()
   let killing: Promise<unknown> | undefined
   let count = 0
@@ -138,7 +142,8 @@ function interrupt({ hooks, disconnect }: StatementProxy, { write, isDelivered }
 
 async function playRound(site: Site, plans: ReadonlyMap<Member, Plan>, kill: Kill): Promise<void> {
   const { members, server, operator } = site
-  const planning = (...wanted: Plan[]) => members.filter((member) => wanted.includes(plans.get(member) ?? 'stay'))
+  const planning = (...wanted: Plan[]) =>
+    members.filter((member) => wanted.includes(plans.get(member) ?? 'stay'))
 
   // The operator finds all changes at once, as it does after `kubectl revoke --everyone`.
   process.kill(operator.pid, 'SIGSTOP')
@@ -153,10 +158,16 @@ async function playRound(site: Site, plans: ReadonlyMap<Member, Plan>, kill: Kil
   }
 
   await forAll(members, ({ askForConfirmation }) => askForConfirmation())
-  expect(members.some(({ isConfirmed }) => !isConfirmed()), 'the kill has interrupted a change').toBe(true)
+  expect(
+    members.some(({ isConfirmed }) => !isConfirmed()),
+    'the kill has interrupted a change',
+  ).toBe(true)
   await forAll(members, ({ check }) => check())
   await forAll(members, ({ useRevokedPassword }) => useRevokedPassword())
-  await forAll(members.filter(({ isConfirmed }) => isConfirmed()), ({ openSession }) => openSession())
+  await forAll(
+    members.filter(({ isConfirmed }) => isConfirmed()),
+    ({ openSession }) => openSession(),
+  )
 
   interruption.release()
   if (kill.victim === 'operator') site.operator = await site.startOperator()
@@ -165,7 +176,9 @@ async function playRound(site: Site, plans: ReadonlyMap<Member, Plan>, kill: Kil
 }
 
 describe.each(SERVERS.filter(({ engine }) => IS_SOAK || engine !== 'mysql'))('$engine', ({ start }) => {
-  test('no revoked password or session survives a kill, and no live one is lost', { timeout: 900_000 }, async () => {
+  test('no revoked password or session survives a kill, and no live one is lost', {
+    timeout: 900_000,
+  }, async () => {
     const server = await start()
     onTestFinished(server.stop)
     const site = await startSite(server)

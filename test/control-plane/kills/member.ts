@@ -28,7 +28,12 @@ function clientOf({ plane }: AccountSetPlace, person: string) {
   return createClient({ baseUrl: KUBE_ORIGIN, fetch: impersonate, group: GROUP })
 }
 
-export function createMember(place: AccountSetPlace, server: DatabaseServer, namespace: string, person: string) {
+export function createMember(
+  place: AccountSetPlace,
+  server: DatabaseServer,
+  namespace: string,
+  person: string,
+) {
   const client = clientOf(place, person)
   const connect = (password: string) => server.connect(username, password, { database: 'my_app' })
   let username = ''

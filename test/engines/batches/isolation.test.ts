@@ -34,7 +34,8 @@ async function converge(database: Database, users: readonly Account[]): Promise<
 
 /** Repeats the sweep until every user is applied, as the operator does. */
 async function applyAll(database: Database, users: readonly Account[]): Promise<void> {
-  const findUnapplied = async () => (await converge(database, users)).filter(({ state }) => state !== 'Applied')
+  const findUnapplied = async () =>
+    (await converge(database, users)).filter(({ state }) => state !== 'Applied')
   await expect.poll(findUnapplied).toEqual([])
 }
 
@@ -114,7 +115,6 @@ async function playObstacle(kit: Kit, { port, replica }: Route, { create, result
   if (result)
     expect(results[1]).toMatchObject({ state: result.state, message: expect.stringMatching(result.message) })
   const awaited = untilLastWrite(roundTrips, others.users)
-  if (process.env.SHOW) (await import('node:fs')).appendFileSync('/tmp/kill-show.txt', `\n## ${expect.getState().currentTestName} ${awaited.length}/${roundTrips.length} ${JSON.stringify(results[1])}\n${describeRoundTrips(awaited)}`) // SHOW
   // The operator polls a replica for as long as it lags.
   if (!replica) expect(awaited.length, describeRoundTrips(awaited)).toBeLessThanOrEqual(MAX_ROUND_TRIPS)
 

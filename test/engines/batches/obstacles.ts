@@ -95,7 +95,8 @@ export const OBSTACLES: readonly Obstacle[] = [
     engines: ['postgresql'],
     async create({ connect }) {
       const [{ pid } = {}] = await (await connect()).query('SELECT pg_backend_pid() AS pid')
-      let isStopped = process.kill(Number(pid), 'SIGSTOP')
+      process.kill(Number(pid), 'SIGSTOP')
+      let isStopped = true
       function resume(): void {
         if (isStopped) process.kill(Number(pid), 'SIGCONT')
         isStopped = false

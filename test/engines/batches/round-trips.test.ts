@@ -19,6 +19,9 @@ const BUDGETS = [
   { members: 300, limit: 1200 },
 ]
 
+/** A pooler needs a probe of its mode at login, and gets its connection back whenever the operator waits for a session. */
+const FOR_POOLER = 3
+
 let sets = 0
 
 /** Waits until the sessions that a round trip has terminated are gone, as they are before a distant client can ask. */
@@ -77,8 +80,9 @@ describe.each(SERVERS)('$engine', ({ engine, start }) => {
   afterAll(() => server?.stop())
   const kit = createKit(engine, () => server)
 
-  function testBudgets(findPort: () => Promise<number>): void {
-    test.each(BUDGETS)('a team of $members takes at most $limit round trips', async ({ members, limit }) => {
+  function testBudgets(findPort: () => Promise<number>, more = 0): void {
+    const budgets = BUDGETS.map(({ members, limit }) => ({ members, limit: limit + more }))
+    test.each(budgets)('a team of $members takes at most $limit round trips', async ({ members, limit }) => {
       const roundTrips = await revokeTeam(kit, await findPort(), members)
       expect(roundTrips.length, describeRoundTrips(roundTrips)).toBeLessThanOrEqual(limit)
     })
@@ -87,5 +91,6 @@ describe.each(SERVERS)('$engine', ({ engine, start }) => {
   describe('directly', () => testBudgets(async () => server.endpoint.port))
 
   if (engine === 'postgresql')
-    describe('behind PgBouncer with one server connection', () => testBudgets(() => startSmallPooler(server)))
+    describe('behind PgBouncer with one server connection', () =>
+      testBudgets(() => startSmallPooler(server), FOR_POOLER))
 })

@@ -201,15 +201,21 @@ spec:
                 x-kubernetes-validations:
                 - message: an account with two users takes the names NAME-a and NAME-b,
                     so no other account may have them
-                  rule: 'self.all(a, a.?users.orValue(has(a.deliverTo) ? 2 : 1) ==
-                    1 || !self.exists(b, b.name in [a.name + ''-a'', a.name + ''-b'']))'
+                  optionalOldSelf: true
+                  rule: 'oldSelf.hasValue() && self == oldSelf.value() || self.all(a,
+                    a.?users.orValue(has(a.deliverTo) ? 2 : 1) == 1 || !self.exists(b,
+                    b.name in [a.name + ''-a'', a.name + ''-b'']))'
                 - message: two accounts have the same username
-                  rule: 'self.all(a, !has(a.username) || self.exists_one(b, (has(b.username)
-                    ? b.username : b.name) in [a.username]))'
+                  optionalOldSelf: true
+                  rule: 'oldSelf.hasValue() && self == oldSelf.value() || self.all(a,
+                    !has(a.username) || self.exists_one(b, (has(b.username) ? b.username
+                    : b.name) in [a.username]))'
                 - message: an account with dualPassword takes the names NAME-a and
                     NAME-b, so no other account may have them
-                  rule: self.all(a, !a.?dualPassword.orValue(false) || !self.exists(b,
-                    b.name in [a.name + '-a', a.name + '-b']))
+                  optionalOldSelf: true
+                  rule: oldSelf.hasValue() && self == oldSelf.value() || self.all(a,
+                    !a.?dualPassword.orValue(false) || !self.exists(b, b.name in [a.name
+                    + '-a', a.name + '-b']))
               server:
                 description: The database server and the operator's connection settings.
                   Fields set here take precedence over the admin Secret.
@@ -630,9 +636,9 @@ spec:
             - fieldPath: .server.database
               message: access and createDatabase are not for a server's own databases.
                 Name the application's database
-              rule: '!(has(self.server.createDatabase) && self.server.createDatabase
-                || has(self.accounts) && self.accounts.exists(a, has(a.access))) ||
-                !has(self.server.database) || !self.server.database.matches(''(?i)^(mysql|mintonce|sys|(information|performance)_schema|template[01])$'')'
+              rule: '!has(self.server.database) || !self.server.database.matches(''(?i)^(mysql|mintonce|sys|(information|performance)_schema|template[01])$'')
+                || !(has(self.server.createDatabase) && self.server.createDatabase
+                || has(self.accounts) && self.accounts.exists(a, has(a.access)))'
             - fieldPath: .accounts
               message: dualPassword is not for PostgreSQL, where a user has only one
                 password
@@ -659,14 +665,18 @@ spec:
                 || !self.server.database.matches(''(?i)^(mysql|mintonce|sys|(information|performance)_schema|template[01])$'')'
             - fieldPath: .teams
               message: a team and an account have the same name. Rename one of them
-              rule: '!has(self.teams) || !has(self.accounts) || self.accounts.all(a,
-                !self.teams.exists(t, t.name in [a.name]))'
+              optionalOldSelf: true
+              rule: '!has(self.teams) || !has(self.accounts) || oldSelf.hasValue()
+                && self == oldSelf.value() || self.accounts.all(a, !self.teams.exists(t,
+                t.name in [a.name]))'
             - fieldPath: .teams
               message: an account with two users or dualPassword takes the names NAME-a
                 and NAME-b, so no team may have them
-              rule: '!has(self.teams) || !has(self.accounts) || self.accounts.all(a,
-                a.?users.orValue(has(a.deliverTo) ? 2 : 1) == 1 && !a.?dualPassword.orValue(false)
-                || !self.teams.exists(t, t.name in [a.name + ''-a'', a.name + ''-b'']))'
+              optionalOldSelf: true
+              rule: '!has(self.teams) || !has(self.accounts) || oldSelf.hasValue()
+                && self == oldSelf.value() || self.accounts.all(a, a.?users.orValue(has(a.deliverTo)
+                ? 2 : 1) == 1 && !a.?dualPassword.orValue(false) || !self.teams.exists(t,
+                t.name in [a.name + ''-a'', a.name + ''-b'']))'
           status:
             default:
               observedGeneration: -1

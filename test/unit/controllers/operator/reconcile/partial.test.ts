@@ -103,7 +103,8 @@ describe('a partial reconciliation', () => {
     const asked: unknown[] = []
     world.db.overrides.findAccess = async ({ levels }) => {
       asked.push(levels)
-      return { hasSeenDatabase: true, levels: { owner: { isReady: true, privileges: {} } } }
+      const level = { isReady: true, privileges: {} }
+      return { hasSeenDatabase: true, levels: { owner: level, read: level, write: level } }
     }
     world.db.overrides.prepare = async () => ({})
     world.edit({ teams: [], accounts: [...ACCOUNTS, { name: 'app', access: 'owner' }] })
