@@ -5,13 +5,14 @@ import { MAX_AGE_MS } from '../../src/controllers/operator/connections/pool-memb
 import type { Endpoint } from '../../src/databases/endpoint.ts'
 import type { ServerSpec } from '../../src/k8s/crds/account-set.ts'
 import { issueDated } from '../support/databases/dated-certificates.ts'
+import { admits } from '../support/databases/logins.ts'
 import { startMariadb } from '../support/databases/mysql.ts'
 import { startPostgresql } from '../support/databases/postgresql.ts'
 import { reloadPostgresql } from '../support/databases/reload.ts'
 import { type DatabaseServer, HOST, newPassword } from '../support/databases/server.ts'
 import { createWorld, RESYNC_MS, secretWith } from '../support/in-memory/operator-world.ts'
 import { temporaryFolder } from '../support/network/loopback.ts'
-import { admits, createKit } from './account-sets/kit.ts'
+import { createKit } from './account-sets/kit.ts'
 
 const SERVERS = [
   {

@@ -1,9 +1,10 @@
 /** The AccountSet of examples/account-sets/cloudnative-pg-18.yaml, on a server that is bootstrapped like its Cluster. */
 import { expect, onTestFinished, test } from 'vitest'
+import { isAlive } from '../support/databases/logins.ts'
 import { startPostgresql } from '../support/databases/postgresql.ts'
 import { runOnce } from '../support/databases/server.ts'
 import { readObjects } from '../support/pages/page.ts'
-import { createKit, isAlive } from './account-sets/kit.ts'
+import { createKit } from './account-sets/kit.ts'
 
 const [CLUSTER, ACCOUNT_SET] = await readObjects('examples/account-sets/cloudnative-pg-18.yaml')
 

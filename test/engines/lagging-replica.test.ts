@@ -1,10 +1,11 @@
 /** When a replica counts as checked: with real replication that is behind, filtered, or never carries users. */
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest'
+import { isAlive } from '../support/databases/logins.ts'
 import { startMariadb, startMysql } from '../support/databases/mysql.ts'
 import { startPostgresql } from '../support/databases/postgresql.ts'
 import { type DatabaseServer, HOST, type Replica } from '../support/databases/server.ts'
 import { eventually } from '../support/eventually.ts'
-import { type Account, createKit, isAlive } from './account-sets/kit.ts'
+import { type Account, createKit } from './account-sets/kit.ts'
 
 const untilChecked = (user: Account) =>
   eventually('no replica is unchecked', async () => {

@@ -1,9 +1,10 @@
 /** What ends the password of an application, and what does not. The unit tests of `orphans.ts` have the timing rules. */
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { MAIN_SERVERS } from '../support/databases/field.ts'
+import { isAlive } from '../support/databases/logins.ts'
 import type { DatabaseServer } from '../support/databases/server.ts'
 import { eventually } from '../support/eventually.ts'
-import { createKit, isAlive } from './account-sets/kit.ts'
+import { createKit } from './account-sets/kit.ts'
 import { createSet } from './account-sets/whole-reconciliation.ts'
 
 const LOGIN = 'shop/orders'

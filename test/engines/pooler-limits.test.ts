@@ -1,9 +1,10 @@
 /** What a pooler in `server.host` must not cost: a second connection, further round trips, or a rotation's next password. */
-import { afterAll, beforeAll, describe, expect, test } from 'vitest'
+import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest'
 import { withConnection } from '../../src/cli/import/connect.ts'
 import { openPostgresql } from '../../src/cli/import/postgresql/server.ts'
 import { undatedRevocation } from '../../src/controllers/operator/kubernetes/history.ts'
 import { Rejection } from '../../src/databases/errors.ts'
+import { isAlive } from '../support/databases/logins.ts'
 import { startPostgresql } from '../support/databases/postgresql.ts'
 import {
   type Client,
@@ -12,9 +13,10 @@ import {
   newPassword,
   runOnce,
 } from '../support/databases/server.ts'
+import { startStatementProxy } from '../support/databases/statement-proxy.ts'
 import type { Anything } from '../support/kube.ts'
 import { superuserOf } from './account-sets/access-kit.ts'
-import { type Account, createKit, isAlive, OWNER, poolWith } from './account-sets/kit.ts'
+import { type Account, createKit, OWNER, poolWith } from './account-sets/kit.ts'
 import { startProxy } from './account-sets/proxy.ts'
 import { createPlace } from './rotate-admin/place.ts'
 import { startRotatingPooler } from './rotating-pooler.ts'
@@ -210,23 +212,19 @@ describe('in transaction mode', () => {
     async (_, ownsFunction, more) => {
       const changes = await setUp()
       async function countRoundTrips(port: number): Promise<number> {
-        const proxy = await startProxy(port)
-        let count = 0
-        // Without TLS, each round trip after the login begins with Query, Parse or Bind.
-        proxy.edit = (data) => {
-          if ('QPB'.includes(data.toString('latin1', 0, 1))) count++
-          return data
-        }
+        const proxy = await startStatementProxy({ engine: 'postgresql', port })
+        onTestFinished(proxy.stop)
         const user = kit.account({}, kit.open({ ...changes, port: proxy.port, tls: { mode: 'disable' } }))
         await user.live()
         if (ownsFunction) await createFunction(user)
         user.revoke()
-        count = 0
-        expect(await user.reconcile()).toMatchObject({ state: 'Applied' })
-        return count
+        const roundTrips = await proxy.record(async () => {
+          expect(await user.reconcile()).toMatchObject({ state: 'Applied' })
+        })
+        return roundTrips.filter(({ statements }) => statements.length > 0).length
       }
       const direct = await countRoundTrips(server.endpoint.port)
-      expect(direct).toBeGreaterThan(20)
+      expect(direct).toBeGreaterThan(5)
       expect(await countRoundTrips(changes.port)).toBe(direct + more)
     },
   )

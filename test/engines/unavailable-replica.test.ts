@@ -3,12 +3,13 @@ import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vit
 import { resultFor } from '../../src/controllers/operator/reconcile/status.ts'
 import type { Database } from '../../src/databases/database.ts'
 import type { DesiredUser } from '../../src/databases/desired-user.ts'
+import { isAlive } from '../support/databases/logins.ts'
 import { startMariadb } from '../support/databases/mysql.ts'
 import { startPartition } from '../support/databases/partition.ts'
 import { startPostgresql } from '../support/databases/postgresql.ts'
 import { type DatabaseServer, newPassword, type Replica } from '../support/databases/server.ts'
 import { eventually } from '../support/eventually.ts'
-import { type Account, createKit, isAlive, OWNER, poolWith } from './account-sets/kit.ts'
+import { type Account, createKit, OWNER, poolWith } from './account-sets/kit.ts'
 
 const untilChecked = (user: Account, database?: Database) =>
   eventually('no replica is unchecked', async () => {

@@ -3,12 +3,12 @@
  * operator's writes, and the seed chooses the one at which the kill happens.
  */
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest'
-import { SERVERS } from '../../engines/batches/servers.ts'
 import {
   type AccountSetPlace,
   setsIn,
   startAccountSetPlace,
 } from '../../support/control-plane/account-set-place.ts'
+import { SERVERS } from '../../support/databases/large-servers.ts'
 import type { DatabaseServer } from '../../support/databases/server.ts'
 import { type StatementProxy, startStatementProxy } from '../../support/databases/statement-proxy.ts'
 import { eventually } from '../../support/eventually.ts'

@@ -2,9 +2,9 @@
 import { expect } from 'vitest'
 import { createClient } from '../../../src/client/client.ts'
 import { KUBE_ORIGIN } from '../../../src/k8s/send.ts'
-import { admits, isAlive, REJECTED } from '../../engines/account-sets/kit.ts'
 import type { AccountSetPlace } from '../../support/control-plane/account-set-place.ts'
 import { GROUP } from '../../support/control-plane/aggregated.ts'
+import { admits, isAlive, REJECTED } from '../../support/databases/logins.ts'
 import type { Client, DatabaseServer } from '../../support/databases/server.ts'
 import type { Anything } from '../../support/kube.ts'
 

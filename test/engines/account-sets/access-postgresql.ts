@@ -2,11 +2,12 @@
 import { expect, test } from 'vitest'
 import { RECHECK_INTERVAL_MS } from '../../../src/controllers/operator/converge/preparation.ts'
 import type { Endpoint } from '../../../src/databases/endpoint.ts'
+import { isAlive } from '../../support/databases/logins.ts'
 import { eventually } from '../../support/eventually.ts'
 import { codeOf } from '../../support/pages/code.ts'
 import { sized } from '../../support/soak.ts'
 import { addLevels, allowedOf, createShop, may, type Shop, startListener, superuserOf } from './access-kit.ts'
-import { type Account, isAlive, type Kit, NO_RESULTS, sqlIn } from './kit.ts'
+import { type Account, type Kit, NO_RESULTS, sqlIn } from './kit.ts'
 
 export function testPostgresqlAccess(kit: Kit): void {
   testOwner(kit)

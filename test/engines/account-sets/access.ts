@@ -2,12 +2,13 @@
 import { describe, expect, test } from 'vitest'
 import { RECHECK_INTERVAL_MS } from '../../../src/controllers/operator/converge/preparation.ts'
 import type { Endpoint } from '../../../src/databases/endpoint.ts'
+import { isAlive } from '../../support/databases/logins.ts'
 import { eventually } from '../../support/eventually.ts'
 import { addLevels, allowedOf, createShop, may, type Shop, startListener, superuserOf } from './access-kit.ts'
 import { testMysqlAccess } from './access-mysql.ts'
 import { testPostgresqlAccess } from './access-postgresql.ts'
 import { testExistingDatabases } from './existing-databases.ts'
-import { isAlive, type Kit, NO_RESULTS, OWNER, sqlIn } from './kit.ts'
+import { type Kit, NO_RESULTS, OWNER, sqlIn } from './kit.ts'
 
 export function testAccess(kit: Kit, isImitation: boolean): void {
   describe('access and createDatabase', () => {

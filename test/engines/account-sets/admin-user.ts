@@ -1,9 +1,10 @@
 /** The operator's login: what a managed service gives it, and the rights that it can lose. */
 import { expect, onTestFinished, test } from 'vitest'
+import { isAlive } from '../../support/databases/logins.ts'
 import { newPassword } from '../../support/databases/server.ts'
 import { codeOf } from '../../support/pages/code.ts'
 import { superuserOf } from './access-kit.ts'
-import { isAlive, type Kit, OWNER, sqlIn } from './kit.ts'
+import { type Kit, OWNER, sqlIn } from './kit.ts'
 
 export function testAdminUser(kit: Kit, isImitation: boolean): void {
   test('logs in with whichever of two admin passwords is current', async () => {

@@ -2,9 +2,10 @@
 import { describe, expect, test } from 'vitest'
 import { TLS_MODE } from '../../../src/credentials/secret/tls.ts'
 import type { AccountSpec } from '../../../src/k8s/crds/account-set.ts'
+import { admits } from '../../support/databases/logins.ts'
 import { newPassword } from '../../support/databases/server.ts'
 import { createWorld } from '../../support/in-memory/operator-world.ts'
-import { admits, type Kit } from './kit.ts'
+import type { Kit } from './kit.ts'
 
 const UNSPECIFIED = { clientTLS: { mode: 'unspecified' } }
 const VERIFY = { clientTLS: { mode: 'verify-full' } }

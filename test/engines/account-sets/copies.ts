@@ -1,9 +1,10 @@
 /** A second server with the same data: a replica, or one that was restored from a dump. */
 import { expect, onTestFinished, test } from 'vitest'
+import { isAlive } from '../../support/databases/logins.ts'
 import type { DatabaseServer } from '../../support/databases/server.ts'
 import { eventually } from '../../support/eventually.ts'
 import { IS_SOAK } from '../../support/soak.ts'
-import { isAlive, type Kit, OWNER } from './kit.ts'
+import { type Kit, OWNER } from './kit.ts'
 import { startProxy } from './proxy.ts'
 
 /** Run these first: a replica repeats, and a dump holds, all that earlier tests have done. */

@@ -3,10 +3,11 @@ import { describe, expect, onTestFinished, test } from 'vitest'
 import { resultFor } from '../../../src/controllers/operator/reconcile/status.ts'
 import type { Database } from '../../../src/databases/database.ts'
 import type { DesiredUser, DualAccount } from '../../../src/databases/desired-user.ts'
+import { isAlive } from '../../support/databases/logins.ts'
 import { type Client, newPassword } from '../../support/databases/server.ts'
 import { eventually } from '../../support/eventually.ts'
 import { IS_SOAK } from '../../support/soak.ts'
-import { createSecret, isAlive, type Kit, OWNER, sqlIn } from './kit.ts'
+import { createSecret, type Kit, OWNER, sqlIn } from './kit.ts'
 import { startProxy } from './proxy.ts'
 
 let pairs = 0

@@ -13,6 +13,7 @@ import type { Endpoint } from '../../../src/databases/endpoint.ts'
 import { SERVERS } from '../../../src/databases/index.ts'
 import type { UserResult } from '../../../src/databases/results.ts'
 import { formats } from '../../../src/formats/index.ts'
+import { admits } from '../../support/databases/logins.ts'
 import { ROLE_KEYWORD } from '../../support/databases/role-keywords.ts'
 import {
   type Client,
@@ -47,18 +48,8 @@ export const poolWith = (replace: (connection: Connection) => Partial<Connection
     return { ...client, bind: (binding) => withReplacements(client.bind(binding)) }
   })
 
-/** MySQL hides that a user does not exist by picking any plug-in for it, also one that is not loaded. */
-export const REJECTED =
-  /authentication failed|not permitted to log in|Access denied|ccount is locked|Plugin '\w+' is not loaded/
-
 /** A script that does not start by setting its search path. */
 const UNSAFE_SQL = /: (DO \$|GRANT |REVOKE |ALTER |DROP |ROLLBACK |CREATE )/
-
-export const isAlive = (client: Client): Promise<boolean> =>
-  client.query('SELECT 1').then(
-    () => true,
-    () => false,
-  )
 
 /** The SQL in a message, from the first of these words to the last semicolon. */
 export function sqlIn(message: string | undefined, firstWords: string): string {
@@ -189,19 +180,6 @@ async function resultOf(database: Database, owner: string, user: DesiredUser): P
   const answer = await database.converge(owner, [user])
   if ('problem' in answer) throw new Error(answer.problem.message)
   return answer.results[0] as UserResult
-}
-
-export async function admits(
-  server: DatabaseServer,
-  ...login: Parameters<DatabaseServer['connect']>
-): Promise<boolean> {
-  try {
-    ;(await server.connect(...login)).close()
-    return true
-  } catch (error) {
-    if (REJECTED.test(String(error))) return false
-    throw error
-  }
 }
 
 export function createSecret() {

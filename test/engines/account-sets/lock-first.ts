@@ -1,8 +1,9 @@
 /** Nothing that has gone wrong keeps a revoked user unlocked. */
 import { expect, test } from 'vitest'
 import { ABANDONED_SECONDS } from '../../../src/controllers/operator/converge/mutex.ts'
+import { isAlive } from '../../support/databases/logins.ts'
 import { eventually } from '../../support/eventually.ts'
-import { isAlive, type Kit, OWNER, poolWith } from './kit.ts'
+import { type Kit, OWNER, poolWith } from './kit.ts'
 import { startProxy } from './proxy.ts'
 
 export function testLockFirst(kit: Kit): void {

@@ -1,6 +1,7 @@
 /** A mint on a real server. test/unit/controllers/operator/converge/mint.test.ts has the order of its calls. */
 import { expect, test } from 'vitest'
-import { isAlive, type Kit, OWNER } from './kit.ts'
+import { isAlive } from '../../support/databases/logins.ts'
+import { type Kit, OWNER } from './kit.ts'
 
 export function testMint({ account, open }: Kit): void {
   test('reads the Secret once to apply a password, and never sets one that has been superseded', async () => {

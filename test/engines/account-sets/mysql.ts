@@ -1,7 +1,8 @@
 /** What only MySQL and MariaDB have. */
 import { expect, onTestFinished, test } from 'vitest'
+import { isAlive } from '../../support/databases/logins.ts'
 import { eventually } from '../../support/eventually.ts'
-import { type Account, isAlive, type Kit } from './kit.ts'
+import type { Account, Kit } from './kit.ts'
 import { startProxy } from './proxy.ts'
 
 export function testMysql(kit: Kit): void {

@@ -2,6 +2,7 @@
 import { afterAll, beforeAll, beforeEach, describe, expect, test } from 'vitest'
 import type { Endpoint } from '../../../src/databases/endpoint.ts'
 import type { AccountSpec } from '../../../src/k8s/crds/account-set.ts'
+import { isAlive } from '../../support/databases/logins.ts'
 import { asAdministrator, createLookupUser } from '../../support/databases/pgbouncer.ts'
 import { startPostgresql } from '../../support/databases/postgresql.ts'
 import { type DatabaseServer, type Login, newPassword } from '../../support/databases/server.ts'
@@ -9,7 +10,7 @@ import { codeOf } from '../../support/pages/code.ts'
 import { accepts } from '../../support/passwords/verify.ts'
 import { IS_SOAK } from '../../support/soak.ts'
 import { may, superuserOf } from './access-kit.ts'
-import { createKit, isAlive, sqlIn } from './kit.ts'
+import { createKit, sqlIn } from './kit.ts'
 import { createSet } from './whole-reconciliation.ts'
 
 const SERVERS = [

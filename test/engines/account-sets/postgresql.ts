@@ -2,9 +2,10 @@
 import { expect, onTestFinished, test } from 'vitest'
 import { toTimestamp } from '../../../src/core/text.ts'
 import { openClient } from '../../../src/databases/postgresql/client.ts'
+import { isAlive } from '../../support/databases/logins.ts'
 import type { Client } from '../../support/databases/server.ts'
 import { eventually } from '../../support/eventually.ts'
-import { type Account, isAlive, type Kit, OWNER } from './kit.ts'
+import { type Account, type Kit, OWNER } from './kit.ts'
 import { startProxy } from './proxy.ts'
 
 export function testPostgresql(kit: Kit): void {

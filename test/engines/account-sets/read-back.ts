@@ -1,8 +1,9 @@
 /** A result says what the server holds afterwards, and not which statements have succeeded. */
 import { expect, onTestFinished, test } from 'vitest'
+import { isAlive } from '../../support/databases/logins.ts'
 import { codeOf } from '../../support/pages/code.ts'
 import { createShop, may, superuserOf } from './access-kit.ts'
-import { isAlive, type Kit, OWNER, sqlIn } from './kit.ts'
+import { type Kit, OWNER, sqlIn } from './kit.ts'
 
 export function testReadBack(kit: Kit): void {
   testOpenUsers(kit)

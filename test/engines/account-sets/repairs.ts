@@ -1,8 +1,9 @@
 /** The operator reports each write that undoes somebody else's change, and no other. */
 import { describe, expect, test } from 'vitest'
+import { isAlive } from '../../support/databases/logins.ts'
 import { newPassword } from '../../support/databases/server.ts'
 import { superuserOf } from './access-kit.ts'
-import { isAlive, type Kit, OWNER, poolWith } from './kit.ts'
+import { type Kit, OWNER, poolWith } from './kit.ts'
 import { createSet, outsideChanges, printedSql } from './whole-reconciliation.ts'
 
 export function testRepairs(kit: Kit): void {

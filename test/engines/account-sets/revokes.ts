@@ -1,8 +1,9 @@
 /** What a revoke promises, on every kind of server. */
 import { expect, test } from 'vitest'
 import { fingerprint } from '../../../src/core/text.ts'
+import { isAlive } from '../../support/databases/logins.ts'
 import { eventually } from '../../support/eventually.ts'
-import { isAlive, type Kit, OWNER } from './kit.ts'
+import { type Kit, OWNER } from './kit.ts'
 import { startProxy } from './proxy.ts'
 
 export function testRevokes(kit: Kit): void {

@@ -8,11 +8,12 @@ import { type AdminUser, READ_ADMIN_USER } from '../../../src/databases/postgres
 import { literal, openClient } from '../../../src/databases/postgresql/client.ts'
 import { overrideOwnerSettings } from '../../../src/databases/postgresql/owner-settings.ts'
 import { IS_USUAL_RUN } from '../../sizes.ts'
+import { isAlive } from '../../support/databases/logins.ts'
 import { LOOK_ALIKES } from '../../support/databases/look-alikes.ts'
 import { startPostgresql } from '../../support/databases/postgresql.ts'
 import type { DatabaseServer } from '../../support/databases/server.ts'
 import { allowedOf, createShop, superuserOf } from './access-kit.ts'
-import { createKit, isAlive } from './kit.ts'
+import { createKit } from './kit.ts'
 import { startProxy } from './proxy.ts'
 
 let server: DatabaseServer

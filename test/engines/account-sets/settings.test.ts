@@ -2,13 +2,14 @@
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest'
 import type { Endpoint } from '../../../src/databases/endpoint.ts'
 import { startGalera } from '../../support/databases/galera.ts'
+import { isAlive } from '../../support/databases/logins.ts'
 import { startMariadb, startMysql } from '../../support/databases/mysql.ts'
 import { startPostgresql } from '../../support/databases/postgresql.ts'
 import type { Client, DatabaseServer } from '../../support/databases/server.ts'
 import { eventually } from '../../support/eventually.ts'
 import { codeOf } from '../../support/pages/code.ts'
 import { IS_SOAK } from '../../support/soak.ts'
-import { createKit, isAlive, NO_RESULTS, OWNER } from './kit.ts'
+import { createKit, NO_RESULTS, OWNER } from './kit.ts'
 
 async function kitFor<Server extends DatabaseServer>(engine: Endpoint['engine'], starting: Promise<Server>) {
   const server = await starting

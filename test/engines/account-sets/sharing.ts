@@ -4,9 +4,10 @@ import { createPool } from '../../../src/controllers/operator/connections/pool.t
 import { sleep } from '../../../src/core/time-limit.ts'
 import { NoFreeConnection } from '../../../src/databases/errors.ts'
 import { SERVERS } from '../../../src/databases/index.ts'
+import { isAlive } from '../../support/databases/logins.ts'
 import { type Client, newPassword } from '../../support/databases/server.ts'
 import { eventually } from '../../support/eventually.ts'
-import { isAlive, type Kit, NO_RESULTS, OWNER } from './kit.ts'
+import { type Kit, NO_RESULTS, OWNER } from './kit.ts'
 import { startProxy } from './proxy.ts'
 
 export function testSharing({ account, open, server }: Kit): void {

@@ -1,9 +1,10 @@
 /** Code that a session stores in the database, or hides in, to get back in after its revoke. */
 import { expect, onTestFinished, test } from 'vitest'
+import { isAlive } from '../../support/databases/logins.ts'
 import { eventually } from '../../support/eventually.ts'
 import { codeOf } from '../../support/pages/code.ts'
 import { superuserOf } from './access-kit.ts'
-import { type Account, isAlive, type Kit } from './kit.ts'
+import type { Account, Kit } from './kit.ts'
 
 export function testStoredCode(kit: Kit): void {
   if (kit.engine === 'postgresql') testFunctions(kit)

@@ -3,12 +3,13 @@ import { rename, writeFile } from 'node:fs/promises'
 import { describe, expect, onTestFinished, test } from 'vitest'
 import type { Database } from '../../../src/databases/database.ts'
 import type { TeamSpec } from '../../../src/k8s/crds/account-set.ts'
+import { admits, isAlive } from '../../support/databases/logins.ts'
 import { newPassword } from '../../support/databases/server.ts'
 import { RESYNC_MS } from '../../support/in-memory/operator-world.ts'
 import { createTeamWorld, DAY_MS } from '../../support/in-memory/team-world.ts'
 import { codeOf } from '../../support/pages/code.ts'
 import { createShop, may, startListener, superuserOf } from './access-kit.ts'
-import { admits, isAlive, type Kit } from './kit.ts'
+import type { Kit } from './kit.ts'
 
 let sets = 0
 

@@ -1,8 +1,9 @@
 /** Every user who can log in appears in one list of the status. A stray account at another host is in two. */
 import { describe, expect, test, vi } from 'vitest'
+import { admits, isAlive } from '../../support/databases/logins.ts'
 import type { Anything } from '../../support/kube.ts'
 import { createShop } from './access-kit.ts'
-import { admits, isAlive, type Kit, OWNER } from './kit.ts'
+import { type Kit, OWNER } from './kit.ts'
 import { createSet, outsideChanges, printedSql } from './whole-reconciliation.ts'
 
 export function testUnlistedUsers(kit: Kit): void {

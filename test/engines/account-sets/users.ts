@@ -1,7 +1,8 @@
 /** Creating, adopting and repairing users, on every kind of server. */
 import { expect, test } from 'vitest'
+import { isAlive } from '../../support/databases/logins.ts'
 import { eventually } from '../../support/eventually.ts'
-import { isAlive, type Kit, OWNER } from './kit.ts'
+import { type Kit, OWNER } from './kit.ts'
 import { startProxy } from './proxy.ts'
 
 export function testUsers(kit: Kit): void {

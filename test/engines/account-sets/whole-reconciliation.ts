@@ -3,11 +3,12 @@ import { expect } from 'vitest'
 import type { Database } from '../../../src/databases/database.ts'
 import type { Endpoint } from '../../../src/databases/endpoint.ts'
 import type { AccountSetStatus, AccountSpec } from '../../../src/k8s/crds/account-set.ts'
+import { admits } from '../../support/databases/logins.ts'
 import { newPassword } from '../../support/databases/server.ts'
 import { RESYNC_MS } from '../../support/in-memory/operator-world.ts'
 import { createTeamWorld } from '../../support/in-memory/team-world.ts'
 import type { Anything } from '../../support/kube.ts'
-import { admits, type Kit } from './kit.ts'
+import type { Kit } from './kit.ts'
 
 let sets = 0
 

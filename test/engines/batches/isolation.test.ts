@@ -3,6 +3,8 @@ import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vit
 import { fingerprint } from '../../../src/core/text.ts'
 import type { Database } from '../../../src/databases/database.ts'
 import type { UserResult } from '../../../src/databases/results.ts'
+import { SERVERS, startSmallPooler } from '../../support/databases/large-servers.ts'
+import { isAlive } from '../../support/databases/logins.ts'
 import type { Client, DatabaseServer, Replica } from '../../support/databases/server.ts'
 import {
   describeRoundTrips,
@@ -10,9 +12,8 @@ import {
   startStatementProxy,
 } from '../../support/databases/statement-proxy.ts'
 import { eventually } from '../../support/eventually.ts'
-import { type Account, createKit, isAlive, type Kit, OWNER } from '../account-sets/kit.ts'
+import { type Account, createKit, type Kit, OWNER } from '../account-sets/kit.ts'
 import { OBSTACLES, type Obstacle } from './obstacles.ts'
-import { SERVERS, startSmallPooler } from './servers.ts'
 
 /** The round trips until the other users have their last write. Waiting for one user first would add about 45. */
 const MAX_ROUND_TRIPS = 40

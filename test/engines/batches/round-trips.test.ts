@@ -3,6 +3,8 @@
  * includes the login of the connection that confirms it, but no TLS handshake.
  */
 import { afterAll, beforeAll, describe, expect, onTestFinished, test, vi } from 'vitest'
+import { SERVERS, startSmallPooler } from '../../support/databases/large-servers.ts'
+import { admits, isAlive } from '../../support/databases/logins.ts'
 import { type DatabaseServer, newPassword } from '../../support/databases/server.ts'
 import {
   describeRoundTrips,
@@ -11,8 +13,7 @@ import {
 } from '../../support/databases/statement-proxy.ts'
 import { eventually } from '../../support/eventually.ts'
 import { createTeamWorld } from '../../support/in-memory/team-world.ts'
-import { admits, createKit, isAlive, type Kit } from '../account-sets/kit.ts'
-import { SERVERS, startSmallPooler } from './servers.ts'
+import { createKit, type Kit } from '../account-sets/kit.ts'
 
 const BUDGETS = [
   { members: 1, limit: 20 },

@@ -1,11 +1,12 @@
 /** What a team member with `read` can reach through partitions, definer routines and views, with a least-privilege admin user. */
 import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
+import { isAlive } from '../../support/databases/logins.ts'
 import { installPostgresql, startPostgresql } from '../../support/databases/postgresql.ts'
 import { type Client, type DatabaseServer, HOST } from '../../support/databases/server.ts'
 import { succeed } from '../../support/processes/command.ts'
 import { allowedOf, may, startListener, superuserOf } from '../account-sets/access-kit.ts'
-import { createKit, isAlive, type Kit } from '../account-sets/kit.ts'
+import { createKit, type Kit } from '../account-sets/kit.ts'
 import { paste } from '../account-sets/printed-sql.ts'
 import { startRotatingPooler } from '../rotating-pooler.ts'
 import { createCompany, NOTHING } from './company.ts'

@@ -2,6 +2,7 @@
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { scratchFolder } from '../../../dev/release/common.ts'
 import { createAuthority } from '../../support/certificates.ts'
+import { REJECTED } from '../../support/databases/logins.ts'
 import { startMariadb, startMysql } from '../../support/databases/mysql.ts'
 import { startPostgresql } from '../../support/databases/postgresql.ts'
 import {
@@ -22,7 +23,7 @@ import {
   type Recipe,
 } from '../../support/pages/connection-recipes.ts'
 import { installJdbcDrivers } from '../../support/tools/java.ts'
-import { createKit, REJECTED } from '../account-sets/kit.ts'
+import { createKit } from '../account-sets/kit.ts'
 import { deploy, HOSTNAMES, renderSecret } from './application.ts'
 import { installNodeLibraries, installPythonLibraries, installRailsAndLaravel } from './install.ts'
 import { createRuntimes } from './runtimes.ts'

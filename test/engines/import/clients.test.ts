@@ -1,10 +1,10 @@
 /** On a real PostgreSQL: which workloads an import moves, and when its last step stops. */
 import { describe, expect, test } from 'vitest'
+import { admits } from '../../support/databases/logins.ts'
 import { type Login, newPassword, runOnce } from '../../support/databases/server.ts'
 import { eventually } from '../../support/eventually.ts'
 import { deployment, secret, toEnv } from '../../support/in-memory/import-world.ts'
 import type { Anything } from '../../support/kube.ts'
-import { admits } from '../account-sets/kit.ts'
 import { HOST } from './kit.ts'
 import { startContainer } from './kubelet.ts'
 import { type Migration, startMigration } from './migration.ts'

@@ -2,9 +2,10 @@
 import { readFile, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
+import { REJECTED } from '../../support/databases/logins.ts'
 import { startMariadb, startMysql } from '../../support/databases/mysql.ts'
 import { type DatabaseServer, newPassword } from '../../support/databases/server.ts'
-import { createKit, REJECTED } from '../account-sets/kit.ts'
+import { createKit } from '../account-sets/kit.ts'
 import { tryImport } from './kit.ts'
 import { createLayouts, type Layout } from './mysql-layout.ts'
 

@@ -5,12 +5,13 @@ import {
   imitateAuroraMysql,
   imitateAuroraPostgresql,
 } from '../../support/databases/aurora.ts'
+import { isAlive } from '../../support/databases/logins.ts'
 import { startMysql } from '../../support/databases/mysql.ts'
 import { startPostgresql } from '../../support/databases/postgresql.ts'
 import { type DatabaseServer, HOST, type Replica } from '../../support/databases/server.ts'
 import { eventually } from '../../support/eventually.ts'
 import { codeOf } from '../../support/pages/code.ts'
-import { type Account, createKit, isAlive, type Kit } from '../account-sets/kit.ts'
+import { type Account, createKit, type Kit } from '../account-sets/kit.ts'
 import { startProxy } from '../account-sets/proxy.ts'
 import { asMaster, started } from './project.ts'
 

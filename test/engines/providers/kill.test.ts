@@ -1,13 +1,14 @@
 /** On RDS and Azure, KILL is denied even to the master user, so all advice must name the provider's procedure. */
 import { describe, expect, test } from 'vitest'
 import { imitateAzureMysql } from '../../support/databases/azure.ts'
+import { isAlive } from '../../support/databases/logins.ts'
 import { startMysql } from '../../support/databases/mysql.ts'
 import { scriptsIn } from '../../support/databases/printed-scripts.ts'
 import { imitateRdsForMysql, WITHOUT_PERFORMANCE_SCHEMA } from '../../support/databases/rds.ts'
 import type { Login } from '../../support/databases/server.ts'
 import { eventually } from '../../support/eventually.ts'
 import { codeOf } from '../../support/pages/code.ts'
-import { createKit, isAlive } from '../account-sets/kit.ts'
+import { createKit } from '../account-sets/kit.ts'
 import { asMaster, started } from './project.ts'
 
 describe.each([

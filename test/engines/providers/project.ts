@@ -1,13 +1,14 @@
 /** A user's AccountSet on a managed service, with the operator's whole reconciliation and with Kubernetes in memory. */
 import { expect, onTestFinished } from 'vitest'
 import type { Endpoint } from '../../../src/databases/endpoint.ts'
+import { admits, isAlive } from '../../support/databases/logins.ts'
 import type { PostgresqlServer } from '../../support/databases/postgresql.ts'
 import { scriptsIn } from '../../support/databases/printed-scripts.ts'
 import { type DatabaseServer, type Login, newPassword } from '../../support/databases/server.ts'
 import { eventually } from '../../support/eventually.ts'
 import { createTeamWorld } from '../../support/in-memory/team-world.ts'
 import type { Anything } from '../../support/kube.ts'
-import { admits, createKit, isAlive } from '../account-sets/kit.ts'
+import { createKit } from '../account-sets/kit.ts'
 
 export async function started<Server extends Pick<DatabaseServer, 'stop'>>(starting: Promise<Server>) {
   const server = await starting

@@ -1,10 +1,11 @@
 /** The objects of Supabase's services, which share the application's database. */
 import { describe, expect, test } from 'vitest'
 import { writeHandover } from '../../../src/cli/import/postgresql/handover.ts'
+import { isAlive } from '../../support/databases/logins.ts'
 import { startPostgresql } from '../../support/databases/postgresql.ts'
 import type { DatabaseServer, Login } from '../../support/databases/server.ts'
 import { imitateSupabase, SERVICE_TABLES } from '../../support/databases/supabase.ts'
-import { createKit, isAlive } from '../account-sets/kit.ts'
+import { createKit } from '../account-sets/kit.ts'
 import { startProxy } from '../account-sets/proxy.ts'
 import { runImport } from '../import/kit.ts'
 import { asMaster, createProject, started } from './project.ts'

@@ -1,11 +1,12 @@
 /** An AccountSet on a real server, with a running operator and with Kubernetes in memory. */
 import { expect } from 'vitest'
 import { openSession } from '../../../src/cli/rotate-admin/servers/index.ts'
+import { admits, isAlive } from '../../support/databases/logins.ts'
 import { newPassword } from '../../support/databases/server.ts'
 import { eventually } from '../../support/eventually.ts'
 import { createWorld, secretWith } from '../../support/in-memory/operator-world.ts'
 import { type RunOptions, readAdminSecret, startRotation } from '../../support/in-memory/rotate-admin.ts'
-import { admits, isAlive, type Kit } from '../account-sets/kit.ts'
+import type { Kit } from '../account-sets/kit.ts'
 
 let places = 0
 

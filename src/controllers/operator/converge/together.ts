@@ -44,11 +44,11 @@ export function sendAhead(call: Promise<unknown>): void {
 const afterMicrotasks = () => new Promise((resolve) => nextTick(resolve))
 
 /**
- * Merges the calls that arrive together, or while `run` is busy, into its next run. A run always begins after its calls,
+ * Merges the calls that arrive together, or while `work` is busy, into its next run. A run always begins after its calls,
  * so none of them gets an older answer than it would alone.
  */
 export function coalesce<Input, Output>(
-  run: (inputs: readonly Input[]) => Promise<Output>,
+  work: (inputs: readonly Input[]) => Promise<Output>,
 ): (input: Input) => Promise<Output> {
   let next: { readonly inputs: Input[]; readonly output: Promise<Output> } | undefined
   let previous: Promise<unknown> = Promise.resolve()
@@ -57,7 +57,7 @@ export function coalesce<Input, Output>(
       const inputs: Input[] = []
       const output = previous.then(afterMicrotasks).then(() => {
         next = undefined
-        return run(inputs)
+        return work(inputs)
       })
       previous = output.catch(() => undefined)
       next = { inputs, output }

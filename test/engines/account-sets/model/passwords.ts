@@ -1,6 +1,7 @@
 /** Remembers every password of a history, and holds a session open for each one that has worked. */
+
+import { REJECTED } from '../../../support/databases/logins.ts'
 import type { Client, DatabaseServer } from '../../../support/databases/server.ts'
-import { REJECTED } from '../kit.ts'
 import type { Administrator } from './administrator.ts'
 import { DATABASE } from './cluster.ts'
 import type { Holder } from './history.ts'

@@ -170,8 +170,8 @@ test('an AccountSet that is deleted twice has a whole resync to return each time
   expect([countLocked(), outcomes()]).toEqual([0, ['Returned', 'Returned']])
 })
 
-test('stops locking when the AccountSet returns, even before the watch shows it', async () => {
-  const { db, remove, succeed, countLocked, outcomes } = await start(3)
+test('locks no further batch when the AccountSet returns, even before the watch shows it', async () => {
+  const { db, remove, succeed, countLocked, outcomes } = await start(23)
   await remove()
   const push = db.writes.push.bind(db.writes)
   db.writes.push = (write) => {
@@ -179,7 +179,7 @@ test('stops locking when the AccountSet returns, even before the watch shows it'
     return push(write)
   }
   await wait(RESYNC_MS + 1000)
-  expect([countLocked(), outcomes()]).toEqual([1, ['Returned']])
+  expect([countLocked(), outcomes()]).toEqual([20, ['Returned']])
 })
 
 test.each([403, 404, 500])('a list that fails with %i is not a deletion', async (status) => {

@@ -1,9 +1,9 @@
 /** One server of each engine, with room for a session of every member of a large team. */
 import { onTestFinished } from 'vitest'
-import { startMariadb, startMysql } from '../../support/databases/mysql.ts'
-import { iniIgnoringOptions, startPgbouncer } from '../../support/databases/pgbouncer.ts'
-import { startPostgresql } from '../../support/databases/postgresql.ts'
-import type { DatabaseServer } from '../../support/databases/server.ts'
+import { startMariadb, startMysql } from './mysql.ts'
+import { iniIgnoringOptions, startPgbouncer } from './pgbouncer.ts'
+import { startPostgresql } from './postgresql.ts'
+import type { DatabaseServer } from './server.ts'
 
 const MAX_CONNECTIONS = 400
 const flags = [`--max-connections=${MAX_CONNECTIONS}`]
