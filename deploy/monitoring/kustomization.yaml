@@ -3,17 +3,9 @@
 # Requires the Prometheus operator. Use an overlay to add the labels that your Prometheus selects. See docs/operations/monitoring.md.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
-namespace: mintonce
-labels:
-  - pairs:
-      app.kubernetes.io/name: mintonce
 resources:
-  - scraping.yaml
-  - alerts.yaml
-configMapGenerator:
-  - name: mintonce-dashboard
-    files: [mintonce.json]
-    options:
-      disableNameSuffixHash: true
-      labels:
-        grafana_dashboard: "1"
+  - common
+  - service-monitor.yaml
+patches:
+  - target: {kind: PrometheusRule, name: mintonce}
+    path: alerts.patch.yaml

@@ -3,11 +3,8 @@
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 resources:
-  - ../../deploy/monitoring
-patches:
   # The mint service scales to zero, so only the controllers are scraped.
-  - target: {kind: ServiceMonitor, name: mintonce-apiserver}
-    patch: |
-      {$patch: delete, kind: Any, metadata: {name: any}}
+  - ../../deploy/monitoring/common
+patches:
   - target: {kind: PrometheusRule, name: mintonce}
     path: alerts.patch.yaml

@@ -1,15 +1,3 @@
-apiVersion: monitoring.coreos.com/v1
-kind: ServiceMonitor
-metadata:
-  name: mintonce-apiserver
-spec:
-  selector:
-    matchLabels:
-      app.kubernetes.io/name: mintonce
-      app.kubernetes.io/component: apiserver
-  endpoints:
-    - port: metrics
----
 # If the Login controller is not installed, this Service has no endpoints and nothing is scraped.
 apiVersion: v1
 kind: Service
