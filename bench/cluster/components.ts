@@ -15,7 +15,7 @@ import { say } from '../measure.ts'
 import { readProcess } from './processes.ts'
 
 export const COMPONENTS = {
-  mint: { title: 'the mint service', account: 'mintonce', manifests: 'apiserver' },
+  mint: { title: 'the mint service', account: 'mintonce', manifests: 'standalone/service' },
   logins: { title: 'the Login controller', account: 'mintonce-logins', manifests: 'logins' },
   operator: { title: 'the operator', account: 'mintonce-operator', manifests: 'operator' },
 } as const
@@ -87,11 +87,12 @@ async function connectController({ plane }: Host, name: ComponentName) {
 
 async function readContainer(folder: string, name: ComponentName) {
   const root = existsSync(join(folder, 'deploy')) ? folder : ROOT
-  const file = join(root, 'deploy', COMPONENTS[name].manifests, 'deployment.yaml')
+  const current = join(root, 'deploy', COMPONENTS[name].manifests, 'deployment.yaml')
+  // Release 0.11.0 has only the Deployment of a platform, whose admission port is removed below.
+  const file = existsSync(current) ? current : join(root, 'deploy/apiserver/deployment.yaml')
   const [manifest] = parseAllDocuments(await readFile(file, 'utf8'))
   const [{ command, args = [], env = [], resources }] = manifest?.toJS().spec.template.spec.containers ?? []
   const variables = Object.fromEntries(env.map(({ name, value }: Record<string, string>) => [name, value]))
-  // As in deploy/standalone, which has no webhooks.
   delete variables.MINTONCE_ADMISSION_PORT
   const [nodeOptions = '', ...entryFlags] = await imageFlags()
   const [, ...program]: string[] = command ?? ['node', ...entryFlags, 'dist/node.js']

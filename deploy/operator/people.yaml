@@ -1,6 +1,6 @@
 # The mint service creates the Secret of a team member when that member first mints a password. This file contains the
 # permission to do so and the policy that restricts it. Until the policy takes effect, the last rule in
-# deploy/base/admission-policy.yaml applies instead.
+# deploy/base/common/admission-policy.yaml applies instead.
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
 metadata:

@@ -16,7 +16,7 @@ spec:
         resources: [helmreleases]
         operations: [DELETE]
         scope: Namespaced
-    # The same kinds as in deploy/apiserver/webhooks.yaml.
+    # The same kinds as in deploy/platform/webhooks/webhooks.yaml.
     objectSelector:
       matchExpressions:
         - key: apps.cozystack.io/application.kind

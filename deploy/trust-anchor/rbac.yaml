@@ -1,4 +1,4 @@
-# Additional permissions for publishing CAs. The base already allows writing Events and *.tenant-ca Secrets.
+# Additional permissions for publishing CAs. deploy/base already allows writing Events and *.tenant-ca Secrets.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:

@@ -1,15 +1,10 @@
-# The admission webhooks of deploy/apiserver, for a worker or a Knative Service behind HTTPS.
+# The admission webhooks of a platform, for a worker or a Knative Service behind HTTPS.
 # Requires an overlay that sets the URLs. See docs/platform/serverless-admission.md.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 resources:
-  - ../apiserver
+  - ../platform/webhooks
 patches:
-  - target: {labelSelector: credentials.cozystack.io/stage!=webhooks}
-    patch: |
-      $patch: delete
-      kind: Any
-      metadata: {name: any}
   # The mutating webhook is called first, and absorbs a cold start. Together, the two timeouts must stay below the 34
   # seconds that kube-apiserver allows for a write, or a webhook that hangs fails the write whatever its failurePolicy.
   - target: {kind: ValidatingWebhookConfiguration}
@@ -28,5 +23,4 @@ patches:
       - {op: replace, path: /webhooks/1/timeoutSeconds, value: 20}
   - target: {kind: (Validating|Mutating)WebhookConfiguration}
     patch: |
-      - {op: remove, path: /metadata/annotations/cert-manager.io~1inject-ca-from}
       - {op: replace, path: /metadata/labels/app.kubernetes.io~1component, value: admission}

@@ -13,7 +13,7 @@ export const VARIANTS = {
   standalone: ['deploy/standalone'],
   cozystack: ['deploy/standalone', 'deploy/standalone/credential-templates'],
   knative: ['knative/standalone'],
-  platform: ['deploy/apiserver', 'deploy/self-signed'],
+  platform: ['deploy/platform'],
   'platform-cert-manager': ['deploy/apiserver'],
   'platform-knative': ['knative'],
 }
@@ -30,7 +30,7 @@ const ADDITIONS = {
 const INSTALL_FILES = { ...VARIANTS, ...ADDITIONS }
 
 /** `rotate-admin` needs the names of an AccountSet and its Secret, so it has no install file. */
-const CHART_MANIFESTS = { ...INSTALL_FILES, 'rotate-admin': ['deploy/rotate-admin'] }
+export const CHART_MANIFESTS = { ...INSTALL_FILES, 'rotate-admin': ['deploy/rotate-admin'] }
 
 async function render(parts: readonly string[], image: string): Promise<string> {
   await using scratch = await scratchFolder()

@@ -2,11 +2,5 @@
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 resources:
+  - ../../deploy/standalone/permissions
   - ../serving
-components:
-  - ../../deploy/standalone/rights
-patches:
-  # Only needed behind an APIService.
-  - target: {name: "mintonce:request-header-reader"}
-    patch: |
-      {$patch: delete, kind: Any, metadata: {name: any}}

@@ -1,13 +1,7 @@
-# The sweep CronJob of deploy/apiserver. It calls the Kubernetes API directly, which lets the mint service stay scaled to
-# zero. Include it in the overlay that sets your image:
+# The sweep CronJob of a platform. It calls the Kubernetes API directly, which lets the mint service stay scaled to zero.
+# Include it in the overlay that sets your image:
 #   resources: [../../knative, ../../knative/sweep]
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 resources:
-  - ../../deploy/apiserver
-patches:
-  - target: {labelSelector: app.kubernetes.io/component!=sweep}
-    patch: |
-      $patch: delete
-      kind: Any
-      metadata: {name: any}
+  - ../../deploy/platform/sweep

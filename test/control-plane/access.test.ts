@@ -374,8 +374,8 @@ test('the command of the manual finds who has minted what between two dates', as
 
 // This comes last, because it takes permissions from the mint service.
 test('with chosen namespaces, it fails only for accounts outside them', async () => {
-  const [accounts] = await readObjects('deploy/standalone/rights/accounts.yaml')
-  const [{ rules }]: Anything = await readObjects('deploy/standalone/rights/mint-service.patch.yaml')
+  const [accounts] = await readObjects('deploy/standalone/permissions/accounts.yaml')
+  const [{ rules }]: Anything = await readObjects('deploy/standalone/permissions/mint-service.yaml')
   const subject = { kind: 'ServiceAccount', namespace: 'mintonce', name: 'mintonce' }
   const choose = (namespace: string) => binding(namespace, 'mintonce:accounts', accounts, subject)
   await place.plane.apply([accounts, choose('db')])

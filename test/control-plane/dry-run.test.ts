@@ -41,7 +41,7 @@ afterAll(() => plane?.stop())
 
 test('every manifest is part of a kustomization', async () => {
   expect(await shippedFiles()).toEqual(
-    expect.arrayContaining(['deploy/apiserver/deployment.yaml', 'knative/serving/service.yaml']),
+    expect.arrayContaining(['deploy/standalone/service/deployment.yaml', 'knative/serving/service.yaml']),
   )
   expect(await forgottenFiles()).toEqual([])
 })
@@ -74,6 +74,7 @@ test.each([
 test.each([
   'knative',
   'deploy/apiserver',
+  'deploy/platform',
   ...HELPERS,
   'deploy/operator',
   'deploy/complete',
@@ -100,10 +101,15 @@ test.each([
   expect(new Set(objectsIn(await built(folder)))).toEqual(new Set(texts.flatMap(objectsIn)))
 })
 
+test('deploy/apiserver with deploy/self-signed equals deploy/platform', async () => {
+  const overlay = { resources: ['deploy/apiserver'], components: ['deploy/self-signed'] }
+  expect(await buildOverlay(overlay, plane)).toBe(await built('deploy/platform'))
+})
+
 test.each([
   ['knative/sweep', ['CronJob', 'NetworkPolicy']],
   ['deploy/webhooks-by-url', ['MutatingWebhookConfiguration', 'ValidatingWebhookConfiguration']],
-])('%s takes only %j from deploy/apiserver', async (folder, kinds) => {
+])('%s has only %j', async (folder, kinds) => {
   expect(objectsIn(await built(folder)).map(({ kind }) => kind)).toEqual(kinds)
 })
 

@@ -139,7 +139,7 @@ const eventBy = (reportingController: string, note: string) => ({
 })
 
 test('the documented commands delete the webhook configurations and then the sources', async () => {
-  await succeed(plane, ['apply', '--server-side', '-f', join(page.folder, 'deploy/apiserver/webhooks.yaml')])
+  await succeed(plane, ['apply', '--server-side', '-k', join(page.folder, 'deploy/platform/webhooks')])
   await page.run('#in-step-when-it-is-down')
   expect((await read(plane, WEBHOOKS)).items).toEqual([])
   await page.run('#in-step-uninstalling')

@@ -56,7 +56,7 @@ export async function startParallelPlace(atEnd: (stop: () => unknown) => void) {
     }),
   )
   const { plane, admin } = place
-  await plane.apply(await readObjects('deploy/base/admission-policy.yaml'))
+  await plane.apply(await readObjects('deploy/base/common/admission-policy.yaml'))
   const plugins = await buildPlugins()
   atEnd(plugins.remove)
   const operator = stopping(

@@ -61,7 +61,7 @@ export function testPeoplePolicy(plane: () => ControlPlane, asFunction: Caller, 
 
   /** Applies only the roles and bindings, as a plain cluster has them with these components. */
   async function narrowRights(...components: readonly string[]) {
-    const overlay = { resources: ['deploy/base'], components: ['deploy/standalone/rights', ...components] }
+    const overlay = { resources: ['deploy/standalone/permissions'], components }
     await plane().apply(
       objectsIn(await buildOverlay(overlay, plane())).filter(({ kind }) => /Role/.test(kind)),
     )
@@ -194,7 +194,7 @@ export function testPeoplePolicy(plane: () => ControlPlane, asFunction: Caller, 
     })
 
     test('is still restricted if the permission is applied before its policy', async () => {
-      await plane().apply(await readObjects('deploy/base/admission-policy.yaml'))
+      await plane().apply(await readObjects('deploy/base/common/admission-policy.yaml'))
       await remove('validatingadmissionpolicybinding', 'mintonce-people')
       for (const secret of [LISTED, CA]) await createsSoon(secret, refusal('unless it may get HelmReleases'))
     })

@@ -21,7 +21,7 @@ beforeAll(async () => {
   api = await startRealApiServer()
   backend = await nodeProcess(api)
   await api.plane.apply(await build('deploy/base', api.plane))
-  const sweep = join(import.meta.dirname, '../../deploy/apiserver/sweep.yaml')
+  const sweep = join(import.meta.dirname, '../../deploy/platform/sweep/sweep.yaml')
   await succeed(api.plane, ['apply', '--server-side', '-f', sweep])
 })
 afterAll(() => backend?.stop())

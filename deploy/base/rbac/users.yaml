@@ -27,20 +27,6 @@ rules:
     resources: [credentials/mint, credentials/revoke]
     verbs: [create]
 ---
-# A sync also requires `update` on the application itself.
-apiVersion: rbac.authorization.k8s.io/v1
-kind: ClusterRole
-metadata:
-  name: mintonce:sync
-  labels:
-    app.kubernetes.io/name: mintonce
-    rbac.cozystack.io/aggregate-to-tenant: "true"
-    rbac.cozystack.io/aggregate-to-tenant-admin: "true"
-rules:
-  - apiGroups: [core.cozystack.io, credentials.cozystack.io]
-    resources: [helmreleases/sync]
-    verbs: [create]
----
 # Everything that `mintonce access` reads. Bind it cluster-wide, because ClusterRoleBindings and the Logins of other
 # namespaces are part of every report.
 apiVersion: rbac.authorization.k8s.io/v1

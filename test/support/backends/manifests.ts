@@ -13,10 +13,9 @@ let roles: Promise<readonly object[]> | undefined
 
 async function readRoles(): Promise<readonly object[]> {
   const folder = join(ROOT, 'deploy/base/rbac')
-  const files = (await readdir(folder)).filter(
-    (name) => name.endsWith('.yaml') && name !== 'kustomization.yaml',
-  )
-  const paths = [...files.map((name) => join(folder, name)), join(ROOT, 'deploy/trust-anchor/rbac.yaml')]
+  const files = (await readdir(folder)).filter((name) => name.endsWith('.yaml'))
+  const others = ['deploy/base/request-header-reader/rbac.yaml', 'deploy/trust-anchor/rbac.yaml']
+  const paths = [...files.map((name) => join(folder, name)), ...others.map((path) => join(ROOT, path))]
   const objects = await Promise.all(paths.map(readObjects))
   return objects.flat()
 }

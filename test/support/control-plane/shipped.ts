@@ -1,4 +1,4 @@
-import { cp, mkdtemp, readdir, readFile, rm, writeFile } from 'node:fs/promises'
+import { cp, glob, mkdtemp, readdir, readFile, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { dirname, join, relative } from 'node:path'
 import { parse, parseAllDocuments } from 'yaml'
@@ -27,7 +27,8 @@ interface Overlay {
 interface Kustomization {
   readonly kind: 'Kustomization' | 'Component'
   readonly resources?: readonly string[]
-  readonly patches?: readonly { readonly path?: string }[]
+  readonly components?: readonly string[]
+  readonly patches?: readonly { readonly path?: string; readonly patch?: string }[]
 }
 
 /** The paths of all YAML files that are shipped as manifests outside the Helm chart, from the root of the repository. */
@@ -44,7 +45,7 @@ export async function shippedFiles(): Promise<readonly string[]> {
   return found.flat().sort()
 }
 
-const isKustomization = (file: string): boolean => file.endsWith('/kustomization.yaml')
+const isKustomization = (file: string): boolean => /\/kustomization\.ya?ml$/.test(file)
 
 /** The folders that `kubectl -k` takes, and those that an overlay takes among its `components`. */
 export async function shippedFolders(): Promise<readonly string[]> {
@@ -101,8 +102,10 @@ export async function buildOverlay(
 export const objectsIn = (text: string): readonly Manifest[] =>
   parseAllDocuments(text).map((document): Manifest => document.toJS())
 
-async function readKustomization(folder: string): Promise<Kustomization> {
-  return parse(await readFile(join(ROOT, folder, 'kustomization.yaml'), 'utf8'))
+export async function readKustomization(folder: string): Promise<Kustomization> {
+  for await (const file of glob('kustomization.{yaml,yml}', { cwd: join(ROOT, folder) }))
+    return parse(await readFile(join(ROOT, folder, file), 'utf8'))
+  throw new Error(`${folder} has no kustomization`)
 }
 
 async function kustomize(folder: string, { kubectl }: Pick<ControlPlane, 'kubectl'>): Promise<string> {

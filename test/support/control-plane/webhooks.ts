@@ -6,7 +6,7 @@ import { text } from 'node:stream/consumers'
 import { parseAllDocuments } from 'yaml'
 import type { ControlPlane } from './start.ts'
 
-const SHIPPED = join(import.meta.dirname, '../../../deploy/apiserver/webhooks.yaml')
+const SHIPPED = join(import.meta.dirname, '../../../deploy/platform/webhooks/webhooks.yaml')
 
 interface Configuration {
   readonly kind: string

@@ -6,7 +6,11 @@ import { readObjects, readText } from '../../support/pages/page.ts'
 
 // What an install in test/platform-node would not notice.
 
-const [deployment] = await readObjects('deploy/apiserver/deployment.yaml')
+/** The kustomize output for deploy/apiserver. */
+const platform = await readObjects('deploy/charts/mintonce/manifests/platform-cert-manager.yaml')
+const ofKind = (kind: string) => platform.filter((each) => each.kind.endsWith(kind))
+
+const [deployment] = ofKind('Deployment')
 const [knative] = await readObjects('knative/serving/service.yaml')
 const [pod, revision] = [deployment.spec.template.spec, knative.spec.template.spec]
 const configOf = ({ containers: [{ env }] }: Anything) =>
@@ -25,39 +29,36 @@ test('the kubelet waits longer than a shutdown or a readiness check can take', a
   expect(pod.containers[0].readinessProbe.timeoutSeconds * 1000).toBeGreaterThan(kubeTimeoutMs)
 })
 
-test('kube-apiserver waits longer than an admission review can take', async () => {
-  for (const { webhooks } of await readObjects('deploy/apiserver/webhooks.yaml'))
+test('kube-apiserver waits longer than an admission review can take', () => {
+  for (const { webhooks } of ofKind('WebhookConfiguration'))
     for (const { timeoutSeconds } of webhooks) expect(timeoutSeconds * 1000).toBeGreaterThan(DEADLINE_MS)
 })
 
 test('the policy for suspended releases covers the same kinds as the webhooks', async () => {
   const [{ spec }] = await readObjects('deploy/suspended-policy/admission-policy.yaml')
-  const [{ webhooks }] = await readObjects('deploy/apiserver/webhooks.yaml')
+  const [{ webhooks }] = ofKind('WebhookConfiguration')
   expect(spec.matchConstraints.objectSelector).toEqual(webhooks[0].objectSelector)
 })
 
-test("cert-manager's certificate is mounted and injected, and its CA keeps its key", async () => {
-  const objects = await readObjects('deploy/apiserver/certificates.yaml')
+test("cert-manager's certificate is mounted and injected, and its CA keeps its key", () => {
   const specOf = (kind: string, name: string) =>
-    objects.find((each) => each.kind === kind && each.metadata.name === name).spec
+    platform.find((each) => each.kind === kind && each.metadata.name === name).spec
   const serving = specOf('Certificate', 'mintonce-apiserver')
   const ca = specOf('Certificate', 'mintonce-apiserver-ca')
   expect(pod.volumes[0].secret.secretName).toBe(serving.secretName)
   expect(specOf('Issuer', serving.issuerRef.name)).toEqual({ ca: { secretName: ca.secretName } })
   expect(specOf('Issuer', ca.issuerRef.name)).toEqual({ selfSigned: {} })
   expect(ca).toMatchObject({ isCA: true, privateKey: { rotationPolicy: 'Never' } })
-  for (const file of ['api-service', 'webhooks']) {
-    for (const { metadata, spec, webhooks } of await readObjects(`deploy/apiserver/${file}.yaml`)) {
-      const { service, insecureSkipTLSVerify } = spec ?? webhooks[0].clientConfig
-      expect(metadata.annotations['cert-manager.io/inject-ca-from']).toBe('mintonce/mintonce-apiserver')
-      expect(serving.dnsNames).toContain(`${service.name}.${service.namespace}.svc`)
-      expect(insecureSkipTLSVerify).toBeUndefined()
-    }
+  for (const { metadata, spec, webhooks } of [...ofKind('APIService'), ...ofKind('WebhookConfiguration')]) {
+    const { service, insecureSkipTLSVerify } = spec ?? webhooks[0].clientConfig
+    expect(metadata.annotations['cert-manager.io/inject-ca-from']).toBe('mintonce/mintonce-apiserver')
+    expect(serving.dnsNames).toContain(`${service.name}.${service.namespace}.svc`)
+    expect(insecureSkipTLSVerify).toBeUndefined()
   }
 })
 
-test('no Service has the name that Knative needs', async () => {
-  const services = await readObjects('deploy/apiserver/services.yaml')
+test('no Service has the name that Knative needs', () => {
+  const services = platform.filter(({ kind }) => kind === 'Service')
   expect(services.map(({ metadata }) => metadata.name)).not.toContain(knative.metadata.name)
 })
 
@@ -68,7 +69,7 @@ test('the Knative Service uses the defaults, and waits longer than a request can
 })
 
 test("the admission policy names the mint service's ServiceAccount", async () => {
-  const [policy] = await readObjects('deploy/base/admission-policy.yaml')
+  const [policy] = await readObjects('deploy/base/common/admission-policy.yaml')
   const user = `system:serviceaccount:${knative.metadata.namespace}:${revision.serviceAccountName}`
   expect(policy.spec.matchConditions).toMatchObject([
     { expression: `request.userInfo.username == '${user}'` },

@@ -13,8 +13,8 @@ const security = await readText('docs/reference/permissions.md')
 const onPlatform = await readPage('docs/reference/permissions.md#on-a-platform')
 
 test('the mint service has exactly the permissions that the threat model lists', async () => {
-  const objects = await readObjects('deploy/base/rbac/mint-service.yaml')
-  const roles = objects.filter(({ kind }) => kind === 'ClusterRole')
+  const objects = await readObjects('deploy/base/rbac/platform.yaml')
+  const roles = objects.filter(({ kind, metadata }) => kind === 'ClusterRole' && metadata.name === 'mintonce')
   const granted = roles.flatMap(({ rules }) =>
     rules.map(({ apiGroups, resources, verbs }: Record<'apiGroups' | 'resources' | 'verbs', string[]>) => [
       apiGroups.filter((name) => name !== ''),
@@ -43,7 +43,7 @@ test('docs/contributing/architecture.md lists the duration of each cache', async
 })
 
 test('the Role in kube-system reads only the ConfigMap that the page names', async () => {
-  const objects = await readObjects('deploy/base/rbac/mint-service.yaml')
+  const objects = await readObjects('deploy/base/request-header-reader/rbac.yaml')
   const roles = objects.filter(({ kind }) => kind === 'Role')
   expect(roles).toMatchObject([{ metadata: { namespace: 'kube-system' } }])
   const name = 'extension-apiserver-authentication'

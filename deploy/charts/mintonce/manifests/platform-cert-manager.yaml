@@ -380,12 +380,12 @@ spec:
           value: "5"
         - name: MINTONCE_DRAIN_SECONDS
           value: "5"
-        - name: MINTONCE_ADMISSION_PORT
-          value: "9443"
         - name: MINTONCE_METRICS_PORT
           value: "9090"
         - name: MINTONCE_LOG_LEVEL
           value: info
+        - name: MINTONCE_ADMISSION_PORT
+          value: "9443"
         image: ghcr.io/mintonce/mintonce:0.11.0
         livenessProbe:
           failureThreshold: 3

@@ -1,4 +1,4 @@
-# Generated from deploy/apiserver and deploy/self-signed by "npm run chart". Do not edit.
+# Generated from deploy/platform by "npm run chart". Do not edit.
 apiVersion: v1
 kind: Namespace
 metadata:
@@ -470,10 +470,10 @@ spec:
     spec:
       containers:
       - env:
-        - name: MINTONCE_TLS_CA_SECRET
-          value: mintonce/mintonce-ca
         - name: MINTONCE_TLS_DNS_NAMES
           value: mintonce-apiserver.mintonce.svc,mintonce-admission.mintonce.svc
+        - name: MINTONCE_TLS_CA_SECRET
+          value: mintonce/mintonce-ca
         - name: PORT
           value: "8443"
         - name: MINTONCE_TLS_CERT_FILE
@@ -492,12 +492,12 @@ spec:
           value: "5"
         - name: MINTONCE_DRAIN_SECONDS
           value: "5"
-        - name: MINTONCE_ADMISSION_PORT
-          value: "9443"
         - name: MINTONCE_METRICS_PORT
           value: "9090"
         - name: MINTONCE_LOG_LEVEL
           value: info
+        - name: MINTONCE_ADMISSION_PORT
+          value: "9443"
         image: ghcr.io/mintonce/mintonce:0.11.0
         livenessProbe:
           failureThreshold: 3

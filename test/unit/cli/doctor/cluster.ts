@@ -20,16 +20,12 @@ const readFolder = async (folder: string) => {
   const names = (await readdir(folder)).filter((name) => /(?<!kustomization)\.yaml$/.test(name))
   return (await Promise.all(names.map((name) => readObjects(`${folder}/${name}`)))).flat()
 }
-const [base, rbac, apiserver, knative, logins, loginExamples] = await Promise.all(
-  [
-    'deploy/base',
-    'deploy/base/rbac',
-    'deploy/apiserver',
-    'knative/serving',
-    'deploy/logins',
-    'examples/logins',
-  ].map(readFolder),
-)
+/** The kustomize output for deploy/apiserver and knative/. */
+const MINT_SERVICE = {
+  apiserver: await readObjects('deploy/charts/mintonce/manifests/platform-cert-manager.yaml'),
+  knative: await readObjects('deploy/charts/mintonce/manifests/platform-knative.yaml'),
+}
+const LOGINS = [...(await readFolder('deploy/logins')), ...(await readFolder('examples/logins'))]
 export const OPERATOR = await readFolder('deploy/operator')
 export const EXAMPLES = await readFolder('examples/any-cluster')
 
@@ -79,9 +75,7 @@ export function createCluster(way: 'none' | 'apiserver' | 'knative') {
         endpoints: [{ addresses: ['10.0.0.1'] }],
       }),
       object('v1', 'Secret', 'mintonce/mintonce-apiserver-tls', { data: { 'tls.crt': issue(60) } }),
-      ...(way === 'none'
-        ? []
-        : [base, rbac, way === 'knative' ? knative : apiserver, logins, loginExamples].flat()),
+      ...(way === 'none' ? [] : [...MINT_SERVICE[way], ...LOGINS]),
     ].map(live),
     version: { gitVersion: 'v1.34.3', minor: '34' },
     log: '',

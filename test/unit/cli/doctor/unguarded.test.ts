@@ -1,11 +1,11 @@
 /** An overlay with `namespace:` moves the ServiceAccounts away from the policies that name them. */
-import { globSync } from 'node:fs'
 import { expect, test } from 'vitest'
+import { shippedFiles } from '../../../support/control-plane/shipped.ts'
 import { readObjects } from '../../../support/pages/page.ts'
 import { answerTo, complaints } from './cases.ts'
 import { createCluster, object } from './cluster.ts'
 
-const files = globSync('deploy/**/*.yaml', { exclude: ['deploy/charts'] })
+const files = (await shippedFiles()).filter((file) => file.startsWith('deploy/'))
 const SHIPPED = (await Promise.all(files.map(readObjects))).flat()
 const POLICIES = SHIPPED.filter((each) => each?.kind === 'ValidatingAdmissionPolicy')
 const SERVICE_ACCOUNTS = SHIPPED.filter((each) => each?.kind === 'ServiceAccount')

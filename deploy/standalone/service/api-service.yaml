@@ -9,9 +9,6 @@ metadata:
     app.kubernetes.io/component: apiserver
     # On first installation, apply this after the pods are ready. See docs/platform/installing-on-a-platform.md.
     credentials.cozystack.io/stage: apiservice
-  annotations:
-    # cert-manager's cainjector fills in caBundle from the Secret of this Certificate.
-    cert-manager.io/inject-ca-from: mintonce/mintonce-apiserver
 spec:
   group: credentials.cozystack.io
   version: v1alpha1

@@ -19,12 +19,6 @@ spec:
     - ports:
         - protocol: TCP
           port: https
-    # Also open to all sources, and unauthenticated: anyone who can reach this port can forge an AdmissionReview. At
-    # worst, this creates account Secrets with unknown passwords. Use an overlay to restrict it to your control plane
-    # nodes.
-    - ports:
-        - protocol: TCP
-          port: admission
     # Metrics are unauthenticated. Only monitoring namespaces are allowed to reach them; specify yours in an overlay.
     - from:
         - namespaceSelector:

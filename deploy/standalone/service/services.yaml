@@ -17,25 +17,6 @@ spec:
       targetPort: https
       appProtocol: https
 ---
-# The admission webhooks for HelmReleases.
-apiVersion: v1
-kind: Service
-metadata:
-  name: mintonce-admission
-  namespace: mintonce
-  labels:
-    app.kubernetes.io/name: mintonce
-    app.kubernetes.io/component: apiserver
-spec:
-  selector:
-    app.kubernetes.io/name: mintonce
-    app.kubernetes.io/component: apiserver
-  ports:
-    - name: admission
-      port: 443
-      targetPort: admission
-      appProtocol: https
----
 # A separate Service, so that those used by kube-apiserver have one port each. It is headless so that scrapers discover
 # every pod.
 apiVersion: v1

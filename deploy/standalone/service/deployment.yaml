@@ -6,9 +6,6 @@ metadata:
   labels:
     app.kubernetes.io/name: mintonce
     app.kubernetes.io/component: apiserver
-  annotations:
-    # Kustomize components select on this label, which indicates that the pods have an admission port.
-    credentials.cozystack.io/serves-webhooks: "true"
 spec:
   # If no pod is ready, API discovery is incomplete and namespaces cannot be deleted.
   replicas: 2
@@ -57,13 +54,12 @@ spec:
           ports:
             - name: https
               containerPort: 8443
-            - name: admission
-              containerPort: 9443
             - name: metrics
               containerPort: 9090
           env:
             - name: PORT
               value: "8443"
+            # ../certificates or deploy/apiserver mounts a volume here.
             - name: MINTONCE_TLS_CERT_FILE
               value: /etc/mintonce/tls/tls.crt
             - name: MINTONCE_TLS_KEY_FILE
@@ -81,8 +77,6 @@ spec:
             # Longer than the default: a node may still route to a terminating pod for a few seconds.
             - name: MINTONCE_DRAIN_SECONDS
               value: "5"
-            - name: MINTONCE_ADMISSION_PORT
-              value: "9443"
             - name: MINTONCE_METRICS_PORT
               value: "9090"
             - name: MINTONCE_LOG_LEVEL
@@ -116,18 +110,8 @@ spec:
             # No CPU limit: minting uses short bursts of CPU, and throttling would only add latency.
             limits:
               memory: 256Mi
-          volumeMounts:
-            - name: tls
-              mountPath: /etc/mintonce/tls
-              readOnly: true
           securityContext:
             allowPrivilegeEscalation: false
             capabilities:
               drop: [ALL]
             readOnlyRootFilesystem: true
-      volumes:
-        - name: tls
-          secret:
-            secretName: mintonce-apiserver-tls
-            # Any user ID must be able to read the key. Only this container mounts it.
-            defaultMode: 292 # 0444

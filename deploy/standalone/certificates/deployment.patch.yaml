@@ -8,17 +8,17 @@ spec:
       containers:
         - name: mintonce
           env:
+            - name: MINTONCE_TLS_DNS_NAMES
+              value: mintonce-apiserver.mintonce.svc
             - name: MINTONCE_TLS_CA_SECRET
               value: mintonce/mintonce-ca
-            - name: MINTONCE_TLS_DNS_NAMES
-              value: mintonce-apiserver.mintonce.svc,mintonce-admission.mintonce.svc
           volumeMounts:
-            - mountPath: /etc/mintonce/tls
+            - name: tls
+              mountPath: /etc/mintonce/tls
               readOnly: false
       # Each pod writes its serving certificate and key here.
       volumes:
         - name: tls
-          secret: null
           emptyDir:
             medium: Memory
             sizeLimit: 1Mi

@@ -3,6 +3,8 @@ apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:
   name: mintonce
+  labels:
+    app.kubernetes.io/name: mintonce
 rules:
   - apiGroups: [authentication.k8s.io]
     resources: [tokenreviews]
@@ -22,3 +24,18 @@ rules:
   - apiGroups: [cozystack.io]
     resources: [credentialtemplates]
     verbs: [get, list]
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRoleBinding
+metadata:
+  name: mintonce
+  labels:
+    app.kubernetes.io/name: mintonce
+roleRef:
+  apiGroup: rbac.authorization.k8s.io
+  kind: ClusterRole
+  name: mintonce
+subjects:
+  - kind: ServiceAccount
+    name: mintonce
+    namespace: mintonce

@@ -15,9 +15,6 @@ metadata:
     app.kubernetes.io/name: mintonce
     app.kubernetes.io/component: apiserver
     credentials.cozystack.io/stage: webhooks
-  annotations:
-    # cert-manager's cainjector fills in every caBundle from the Secret of this Certificate.
-    cert-manager.io/inject-ca-from: mintonce/mintonce-apiserver
 webhooks:
   # Creates account Secrets before the application is stored, and rejects invalid names.
   - name: values.validate.credentials.cozystack.io
@@ -92,8 +89,6 @@ metadata:
     app.kubernetes.io/name: mintonce
     app.kubernetes.io/component: apiserver
     credentials.cozystack.io/stage: webhooks
-  annotations:
-    cert-manager.io/inject-ca-from: mintonce/mintonce-apiserver
 webhooks:
   # Removes passwords from the values, and adds the account Secrets to valuesFrom.
   - name: values.mutate.credentials.cozystack.io

@@ -1,4 +1,5 @@
-# Permissions for the mint service. RBAC cannot restrict them to one type of Secret; admission-policy.yaml does that.
+# The permissions of the mint service on a platform. RBAC cannot restrict them to one type of Secret;
+# ../common/admission-policy.yaml does that.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:
@@ -50,33 +51,16 @@ subjects:
     name: mintonce
     namespace: mintonce
 ---
-# Allows the mint service to read the front-proxy CA. The built-in extension-apiserver-authentication-reader role grants
-# more than is needed.
+# Lets tenants request a sync, which also requires `update` on the application itself. See users.yaml for the labels.
 apiVersion: rbac.authorization.k8s.io/v1
-kind: Role
+kind: ClusterRole
 metadata:
-  name: mintonce:request-header-reader
-  namespace: kube-system
+  name: mintonce:sync
   labels:
     app.kubernetes.io/name: mintonce
+    rbac.cozystack.io/aggregate-to-tenant: "true"
+    rbac.cozystack.io/aggregate-to-tenant-admin: "true"
 rules:
-  - apiGroups: [""]
-    resources: [configmaps]
-    resourceNames: [extension-apiserver-authentication]
-    verbs: [get]
----
-apiVersion: rbac.authorization.k8s.io/v1
-kind: RoleBinding
-metadata:
-  name: mintonce:request-header-reader
-  namespace: kube-system
-  labels:
-    app.kubernetes.io/name: mintonce
-roleRef:
-  apiGroup: rbac.authorization.k8s.io
-  kind: Role
-  name: mintonce:request-header-reader
-subjects:
-  - kind: ServiceAccount
-    name: mintonce
-    namespace: mintonce
+  - apiGroups: [core.cozystack.io, credentials.cozystack.io]
+    resources: [helmreleases/sync]
+    verbs: [create]
