@@ -266,7 +266,7 @@ data:
         },
         {
           "id": 18,
-          "title": "Helpers that can watch Logins",
+          "title": "Login controllers that can watch Logins",
           "type": "timeseries",
           "datasource": { "type": "prometheus", "uid": "$datasource" },
           "gridPos": { "x": 16, "y": 40, "w": 8, "h": 8 },

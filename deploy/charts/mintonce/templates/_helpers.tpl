@@ -57,7 +57,7 @@
   {{- end }}
 {{- end }}
 
-{{- define "mintonce.page" }}
+{{- define "mintonce.ui" }}
   {{- $container := first . }}
   {{- if (last .).ui.enabled }}
     {{- $_ := set $container "env" (append ($container.env | default list) (dict "name" "MINTONCE_UI" "value" "on")) }}
