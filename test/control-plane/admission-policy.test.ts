@@ -24,8 +24,8 @@ const clientFor = (account?: string) => async (method: string, path: string, bod
   return { ...Object(await response.json()), status: response.status }
 }
 const asAdmin = clientFor()
-const asFunction = clientFor('mintonce')
-/** Has the same rights, but the policy does not name it. */
+const asMintService = clientFor('mintonce')
+/** Has the same permissions, but the policy does not name it. */
 const asAnother = clientFor('another')
 
 beforeAll(async () => {
@@ -33,7 +33,7 @@ beforeAll(async () => {
   await plane.apply(await build('deploy/base', plane))
   await plane.apply(SURROUNDINGS)
   await eventually('the policy is in force', async () => {
-    const { status } = await asFunction('POST', `${SECRETS}?dryRun=All`, secret('probe', 'Opaque'))
+    const { status } = await asMintService('POST', `${SECRETS}?dryRun=All`, secret('probe', 'Opaque'))
     return status === 422
   })
 })
@@ -44,18 +44,18 @@ test.each([
   ['orders.web.account', ACCOUNT],
   ['orders.tenant-ca', 'Opaque'],
 ])('the mint service creates, updates and deletes %s', async (name, type) => {
-  expect(await asFunction('POST', SECRETS, secret(name, type))).toMatchObject({ status: 201 })
-  expect(await asFunction('PUT', `${SECRETS}/${name}`, secret(name, type))).toMatchObject({ status: 200 })
-  expect(await asFunction('DELETE', `${SECRETS}/${name}`)).toMatchObject({ status: 200 })
+  expect(await asMintService('POST', SECRETS, secret(name, type))).toMatchObject({ status: 201 })
+  expect(await asMintService('PUT', `${SECRETS}/${name}`, secret(name, type))).toMatchObject({ status: 200 })
+  expect(await asMintService('DELETE', `${SECRETS}/${name}`)).toMatchObject({ status: 200 })
 })
 
 /** CEL has a budget, and a key is looked for in all of it. */
 test('the mint service writes a CA of the maximum size', async () => {
   const [root = ''] = rootCertificates
   const full = tenantCa('full', `${root}\n`.repeat(Math.floor(2 ** 20 / (root.length + 1))))
-  expect(await asFunction('POST', SECRETS, full)).toMatchObject({ status: 201 })
+  expect(await asMintService('POST', SECRETS, full)).toMatchObject({ status: 201 })
   const labelled = { ...full, metadata: { ...full.metadata, labels: { a: 'b' } } }
-  expect(await asFunction('PUT', `${SECRETS}/full.tenant-ca`, labelled)).toMatchObject({ status: 200 })
+  expect(await asMintService('PUT', `${SECRETS}/full.tenant-ca`, labelled)).toMatchObject({ status: 200 })
 })
 
 describe('the mint service cannot create', () => {
@@ -71,7 +71,7 @@ describe('the mint service cannot create', () => {
     ['a CA under another name', 'orders-ca', 'Opaque'],
     ['a Helm release', 'sh.helm.release.v1.orders.v1', 'helm.sh/release.v1'],
   ])('%s', async (_, name, type) => {
-    const answer = await asFunction('POST', SECRETS, secret(name, type))
+    const answer = await asMintService('POST', SECRETS, secret(name, type))
     expect(answer).toMatchObject({ status: 422, message: expect.stringContaining(WRITES(name, type)) })
     expect(await asAdmin('GET', `${SECRETS}/${name}`)).toMatchObject({ status: 404 })
   })
@@ -84,7 +84,7 @@ describe('the mint service cannot create', () => {
     const message = expect.stringContaining(
       'mintonce may write nothing but ca.crt into a Secret named *.tenant-ca, and more.tenant-ca would hold more',
     )
-    expect(await asFunction('POST', SECRETS, more)).toMatchObject({ status: 422, message })
+    expect(await asMintService('POST', SECRETS, more)).toMatchObject({ status: 422, message })
     expect(await asAnother('POST', `${SECRETS}?dryRun=All`, more)).toMatchObject({ status: 201 })
   })
 
@@ -95,20 +95,20 @@ describe('the mint service cannot create', () => {
     const message = expect.stringContaining(
       'mintonce may write certificates only into a Secret named *.tenant-ca, and ca.crt of keyed.tenant-ca would hold a private key',
     )
-    expect(await asFunction('POST', SECRETS, keyed)).toMatchObject({ status: 422, message })
+    expect(await asMintService('POST', SECRETS, keyed)).toMatchObject({ status: 422, message })
     expect(await asAdmin('GET', `${SECRETS}/keyed.tenant-ca`)).toMatchObject({ status: 404 })
     expect(await asAnother('POST', `${SECRETS}?dryRun=All`, keyed)).toMatchObject({ status: 201 })
   })
 
   test('a CA with a key in stringData', async () => {
     const plain = { ...secret('plain.tenant-ca', 'Opaque'), stringData: { 'ca.key': 'key' } }
-    expect(await asFunction('POST', SECRETS, plain)).toMatchObject({ status: 422 })
+    expect(await asMintService('POST', SECRETS, plain)).toMatchObject({ status: 422 })
   })
 
   test('a Secret whose name is generated', async () => {
     const { name: _, ...metadata } = secret('', ACCOUNT).metadata
     const generated = { ...secret('', ACCOUNT), metadata: { ...metadata, generateName: 'orders.account' } }
-    expect(await asFunction('POST', SECRETS, generated)).toMatchObject({ status: 422 })
+    expect(await asMintService('POST', SECRETS, generated)).toMatchObject({ status: 422 })
   })
 })
 
@@ -121,9 +121,9 @@ describe('the mint service never updates', () => {
   ])('or deletes %s', async (_, name, type) => {
     await asAdmin('POST', SECRETS, secret(name, type))
     const changed = { ...secret(name, type), data: { password: 'bmV3' } }
-    const answer = await asFunction('PUT', `${SECRETS}/${name}`, changed)
+    const answer = await asMintService('PUT', `${SECRETS}/${name}`, changed)
     expect(answer).toMatchObject({ status: 422, message: expect.stringContaining(CHANGES(name, type)) })
-    expect(await asFunction('DELETE', `${SECRETS}/${name}`)).toMatchObject({
+    expect(await asMintService('DELETE', `${SECRETS}/${name}`)).toMatchObject({
       status: 422,
       message: answer.message,
     })
@@ -138,11 +138,13 @@ describe('the mint service never updates', () => {
     }
     await asAdmin('POST', SECRETS, grown)
     expect(
-      await asFunction('PUT', path, { ...grown, metadata: { ...grown.metadata, labels: { a: 'b' } } }),
+      await asMintService('PUT', path, { ...grown, metadata: { ...grown.metadata, labels: { a: 'b' } } }),
     ).toMatchObject({
       status: 422,
     })
-    expect(await asFunction('PUT', path, secret('grown.tenant-ca', 'Opaque'))).toMatchObject({ status: 200 })
+    expect(await asMintService('PUT', path, secret('grown.tenant-ca', 'Opaque'))).toMatchObject({
+      status: 200,
+    })
   })
 })
 
@@ -154,13 +156,13 @@ describe('an Opaque Secret with the account label', () => {
 
   test('may be updated, but not created, deleted or stripped of its label', async () => {
     const [account, path] = [labelled('web.account'), `${SECRETS}/web.account`]
-    expect(await asFunction('POST', SECRETS, account)).toMatchObject({ status: 422 })
+    expect(await asMintService('POST', SECRETS, account)).toMatchObject({ status: 422 })
     await asAdmin('POST', SECRETS, { ...account, data: undefined })
-    expect(await asFunction('PUT', path, { ...account, data: { users: 'bmV3' } })).toMatchObject({
+    expect(await asMintService('PUT', path, { ...account, data: { users: 'bmV3' } })).toMatchObject({
       status: 200,
     })
-    expect(await asFunction('PUT', path, secret('web.account', 'Opaque'))).toMatchObject({ status: 422 })
-    expect(await asFunction('DELETE', path)).toMatchObject({ status: 422 })
+    expect(await asMintService('PUT', path, secret('web.account', 'Opaque'))).toMatchObject({ status: 422 })
+    expect(await asMintService('DELETE', path)).toMatchObject({ status: 422 })
   })
 
   test('without the label, may only go from Minted to Revoked', async () => {
@@ -169,7 +171,7 @@ describe('an Opaque Secret with the account label', () => {
       ...secret(name, 'Opaque'),
       metadata: { name, labels, annotations: { 'credentials.cozystack.io/origin': origin } },
     })
-    const put = async (body: object) => (await asFunction('PUT', `${SECRETS}/${name}`, body)).status
+    const put = async (body: object) => (await asMintService('PUT', `${SECRETS}/${name}`, body)).status
     await asAdmin('POST', SECRETS, withOrigin('Minted'))
     expect(await put(withOrigin('Minted'))).toBe(422)
     expect(await put(withOrigin('Revoked', { 'credentials.cozystack.io/account': 'true' }))).toBe(422)
@@ -184,7 +186,7 @@ describe('an Opaque Secret with the account label', () => {
     ['the type is another', 'custom.account', 'true', 'example.org/custom'],
   ])('may not be updated if %s', async (_, name, value, type) => {
     await asAdmin('POST', SECRETS, labelled(name, value, type))
-    const answer = await asFunction('PUT', `${SECRETS}/${name}`, labelled(name, 'true', type))
+    const answer = await asMintService('PUT', `${SECRETS}/${name}`, labelled(name, 'true', type))
     expect(answer).toMatchObject({ status: 422, message: expect.stringContaining(CHANGES(name, type)) })
   })
 })

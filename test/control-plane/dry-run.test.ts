@@ -14,7 +14,7 @@ import { type ControlPlane, startControlPlane } from '../support/control-plane/s
 import { type Anything, APPLY_INPUT } from '../support/kube.ts'
 
 const DRY_RUN = [...APPLY_INPUT, '--dry-run=server']
-const HELPERS = ['deploy/logins', 'knative/logins']
+const LOGIN_CONTROLLERS = ['deploy/logins', 'knative/logins']
 
 const folders = await shippedFolders()
 
@@ -75,12 +75,12 @@ test.each([
   'knative',
   'deploy/apiserver',
   'deploy/platform',
-  ...HELPERS,
+  ...LOGIN_CONTROLLERS,
   'deploy/operator',
   'deploy/complete',
   'knative/complete',
 ])('%s: one line of an overlay names the image', async (folder) => {
-  // Of every container: the function itself, and its sweep where there is one.
+  // Of every container: the mint service itself, and its sweep where there is one.
   const imagesIn = (text: string) => [
     ...new Set([...text.matchAll(/ image: (.*)/g)].map(([, image]) => image)),
   ]
@@ -114,7 +114,7 @@ test.each([
 })
 
 test.each([
-  ...HELPERS.map((folder) => [folder, 'deploy/logins/chosen-namespaces']),
+  ...LOGIN_CONTROLLERS.map((folder) => [folder, 'deploy/logins/chosen-namespaces']),
   ['deploy/operator', 'deploy/operator/chosen-namespaces'],
 ])(
   '%s: %s omits only the cluster-wide permissions, except for reading Logins and the id of the cluster',
@@ -138,7 +138,7 @@ describe('publishing CAs', () => {
   test.each([
     // The CronJob for expiry publishes nothing.
     ['knative', 2, 1],
-    // The function, and the CronJob that walks all declarations.
+    // The mint service, and the CronJob that walks all declarations.
     ['deploy/apiserver', 2, 2],
   ])('is enabled by a component on %s, and disabled without it', async (folder, containers, switched) => {
     const text = await buildOverlay({ resources: [folder], components: ['deploy/trust-anchor'] }, plane)

@@ -1,4 +1,4 @@
-/** Expiry on a real API server, with the rights and the admission policy of `knative/standalone`. */
+/** Expiry on a real API server, with the permissions and the admission policy of `knative/standalone`. */
 
 import { writeFile } from 'node:fs/promises'
 import { join } from 'node:path'

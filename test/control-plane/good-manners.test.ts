@@ -81,13 +81,13 @@ beforeAll(async () => {
 })
 afterAll(() => entry?.stop().finally(plane.stop))
 
-/** Replaces the installation. A process stands in for the pods, with the rights of their ServiceAccount. */
+/** Replaces the installation. A process stands in for the pods, with the permissions of their ServiceAccount. */
 async function install(resources: readonly string[], components: readonly string[]): Promise<boolean> {
   const objects = objectsIn(await buildOverlay({ resources, components }, plane))
   await succeed(plane, ['delete', 'clusterrolebindings', '-l', 'app.kubernetes.io/name=mintonce'])
   await succeed(plane, ['delete', 'apiservice', `v1alpha1.${GROUP}`, '--ignore-not-found'])
   await plane.apply(objects.filter(({ kind }) => kind !== 'APIService'))
-  await eventually('the new rights hold', async () => {
+  await eventually('the new permissions hold', async () => {
     const { stdout } = await plane.kubectl(['auth', 'can-i', 'list', 'secrets', '-A', AS_FUNCTION])
     return stdout === (components.includes(CHOSEN) ? 'no\n' : 'yes\n')
   })

@@ -1,4 +1,4 @@
-/** The helper in the install files and in the chart. test/plain-node/1-install/from-a-release.test.ts runs its pod. */
+/** The Login controller in the install files and in the chart. test/plain-node/1-install/from-a-release.test.ts runs its pod. */
 import { readFile } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
 import { afterAll, beforeAll, expect, test, vi } from 'vitest'
@@ -13,7 +13,7 @@ import { program } from '../support/tools/programs.ts'
 
 const IMAGE = 'registry.example.org/mintonce:tried'
 const CHART = 'mintonce-chart.tgz'
-const HELPER = 'Deployment/mintonce-logins'
+const CONTROLLER = 'Deployment/mintonce-logins'
 
 let plane: ControlPlane
 
@@ -39,8 +39,8 @@ const helm = (line: string, values: object = {}) =>
   })
 const kubectl = async (line: string) => (await plane.kubectl(line.split(' '))).stdout.trim()
 
-/** The helper's manifests by `Kind/name`, followed by the namespace for a RoleBinding. */
-const helperIn = (yaml: string): Anything =>
+/** The Login controller's manifests by `Kind/name`, followed by the namespace for a RoleBinding. */
+const controllerIn = (yaml: string): Anything =>
   Object.fromEntries(
     objectsIn(yaml)
       .filter(({ metadata }) => metadata.name.includes('logins'))
@@ -50,9 +50,9 @@ const helperIn = (yaml: string): Anything =>
       }),
   )
 
-/** Renders the helper, and checks that the API server accepts it. */
+/** Renders the Login controller, and checks that the API server accepts it. */
 async function render({ logins, ...values }: Anything): Promise<Anything> {
-  const objects = helperIn(
+  const objects = controllerIn(
     await helm(`template ${CHART}`, { ...values, logins: { enabled: true, ...logins } }),
   )
   const list = JSON.stringify({ apiVersion: 'v1', kind: 'List', items: Object.values(objects) })
@@ -66,9 +66,9 @@ test.each([
   ['platform-knative', 'install-logins-knative.yaml'],
 ])('the variant %s adds the objects of %s', async (variant, file) => {
   const text = await readFile(join(plane.folder, file), 'utf8')
-  const objects = helperIn(text)
+  const objects = controllerIn(text)
   expect(Object.values(objects)).toEqual(objectsIn(text))
-  expect(objects[HELPER].spec.template.spec.containers).toMatchObject([{ image: IMAGE }])
+  expect(objects[CONTROLLER].spec.template.spec.containers).toMatchObject([{ image: IMAGE }])
   const { metadata } = objects['CustomResourceDefinition/logins.delivery.credentials.cozystack.io']
   metadata.annotations = { ...metadata.annotations, 'helm.sh/resource-policy': 'keep' }
   expect(await render({ variant })).toEqual(objects)
@@ -95,7 +95,7 @@ test('the Login controller gets the shared values and its own, but not those of 
     env: [{ name: 'MINTONCE_LOG_LEVEL', value: 'debug' }],
     resources: { requests: { cpu: '20m' }, limits: { memory: '1Gi' } },
   }
-  expect(objects[HELPER].spec).toMatchObject({
+  expect(objects[CONTROLLER].spec).toMatchObject({
     replicas: 1,
     template: { spec: { ...pod, containers: [container] } },
   })
@@ -110,7 +110,7 @@ test('on Knative, the Login controller uses the group and the audiences of the m
     rbac: { allNamespaces: false },
     logins: { namespaces: ['shop', 'blog', 'shop'] },
   })
-  const { containers, volumes } = objects[HELPER].spec.template.spec
+  const { containers, volumes } = objects[CONTROLLER].spec.template.spec
   expect(parseCommandLine(['deliver', ...containers[0].args])).toMatchObject({
     group,
     namespaces: ['shop', 'blog'],

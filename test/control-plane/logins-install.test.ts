@@ -18,7 +18,7 @@ const RESTART = 'login.credentials.cozystack.io/orders'
 const OURS = { [LOGIN_LABEL]: 'orders' }
 
 let plane: ControlPlane
-let helper: HttpsClient & { readonly token: string }
+let controller: HttpsClient & { readonly token: string }
 
 async function call(
   send: ControlPlane['adminFetch'],
@@ -35,7 +35,8 @@ async function call(
 type Call = [method: string, path: string, body?: object]
 const asAdmin = (...args: Call) => call(plane.adminFetch, {}, ...args)
 const asUser = (user: string, ...args: Call) => call(plane.adminFetch, { 'Impersonate-User': user }, ...args)
-const asHelper = (...args: Call) => call(helper.fetch, { Authorization: `Bearer ${helper.token}` }, ...args)
+const asController = (...args: Call) =>
+  call(controller.fetch, { Authorization: `Bearer ${controller.token}` }, ...args)
 
 const refusal = (message: string, code = 422) => ({ code, message: expect.stringContaining(message) })
 
@@ -93,7 +94,7 @@ beforeAll(async () => {
     ...ROLES.map(binding),
   ])
   const token = await plane.tokenOf('mintonce', 'mintonce-logins')
-  helper = { token, ...createHttpsClient(plane.url, { ca: plane.ca }) }
+  controller = { token, ...createHttpsClient(plane.url, { ca: plane.ca }) }
   const answers = (code: number, ask: () => Promise<{ code: number }>) => async () =>
     (await ask()).code === code
   await eventually(
@@ -102,16 +103,16 @@ beforeAll(async () => {
   )
   await eventually(
     'the policy for Secrets is in force',
-    answers(422, () => asHelper('POST', SECRETS + DRY, secret('probe', {}))),
+    answers(422, () => asController('POST', SECRETS + DRY, secret('probe', {}))),
   )
   await eventually(
     'the policy for workloads is in force',
-    answers(422, () => asHelper('PATCH', pathOf('Deployment', 'web') + DRY, { spec: { replicas: 2 } })),
+    answers(422, () => asController('PATCH', pathOf('Deployment', 'web') + DRY, { spec: { replicas: 2 } })),
   )
 })
 
 afterAll(() => {
-  helper?.close()
+  controller?.close()
   return plane?.stop()
 })
 
@@ -162,7 +163,7 @@ describe.each(KINDS)('on a %s, the Login controller', (kind) => {
 
   test.each(['bare', 'web', 'many'])('sets its annotation: %s', async (name) => {
     for (const id of ['1', '2'])
-      expect(await asHelper('PATCH', pathOf(kind, name), restart(id))).toMatchObject({
+      expect(await asController('PATCH', pathOf(kind, name), restart(id))).toMatchObject({
         code: 200,
         ...restart(id),
       })
@@ -188,7 +189,7 @@ describe.each(KINDS)('on a %s, the Login controller', (kind) => {
     ['remove its own annotation', restart(null)],
   ])('does not %s', async (_, patch) => {
     const path = pathOf(kind, 'web') + DRY
-    expect(await asHelper('PATCH', path, patch)).toMatchObject(refused)
+    expect(await asController('PATCH', path, patch)).toMatchObject(refused)
     expect(await asAdmin('PATCH', path, patch)).toMatchObject({ code: 200 })
   })
 })
@@ -199,8 +200,8 @@ describe('the Login controller', () => {
     async (type) => {
       const name = type.toLowerCase().replace('/', '-')
       const holding = (password: string) => secret(name, OURS, { type, stringData: { password } })
-      expect(await asHelper('POST', SECRETS, holding('a'))).toMatchObject({ code: 201 })
-      expect(await asHelper('PUT', `${SECRETS}/${name}`, holding('b'))).toMatchObject({ code: 200 })
+      expect(await asController('POST', SECRETS, holding('a'))).toMatchObject({ code: 201 })
+      expect(await asController('PUT', `${SECRETS}/${name}`, holding('b'))).toMatchObject({ code: 200 })
     },
   )
 
@@ -223,7 +224,7 @@ describe('the Login controller', () => {
     ['a Secret with the account label', secret('new', ACCOUNT_LABELS), ACCOUNT],
     ['a token of a ServiceAccount', token, 'may write only Secrets of type Opaque'],
   ])('does not create %s', async (_, object, message) => {
-    expect(await asHelper('POST', SECRETS, object)).toMatchObject(refusal(message))
+    expect(await asController('POST', SECRETS, object)).toMatchObject(refusal(message))
   })
 
   test.each([
@@ -234,22 +235,24 @@ describe('the Login controller', () => {
     ['add the account label', secret('ours', ACCOUNT_LABELS), ACCOUNT],
     ['update a labelled account', secret('labelled.account', OURS, { stringData: { a: 'b' } }), ACCOUNT],
   ])('does not %s', async (_, object, message) => {
-    expect(await asHelper('PUT', `${SECRETS}/${object.metadata.name}`, object)).toMatchObject(
+    expect(await asController('PUT', `${SECRETS}/${object.metadata.name}`, object)).toMatchObject(
       refusal(message),
     )
   })
 
   test('does not delete a Secret', async () => {
-    expect(await asHelper('DELETE', `${SECRETS}/ours`)).toMatchObject(refusal('cannot delete', 403))
+    expect(await asController('DELETE', `${SECRETS}/ours`)).toMatchObject(refusal('cannot delete', 403))
   })
 
   test('writes the status of a Login, but not its spec', async () => {
     const path = `${LOGINS}/stored`
-    const { code: _, ...stored } = await asHelper('GET', path)
+    const { code: _, ...stored } = await asController('GET', path)
     const changed = { ...stored, spec: { ...stored.spec, restart: false }, status: { observedGeneration: 1 } }
-    expect(await asHelper('PUT', path, changed)).toMatchObject(refusal('cannot update', 403))
-    expect(await asHelper('PATCH', path, { spec: changed.spec })).toMatchObject(refusal('cannot patch', 403))
-    const { spec, status } = await asHelper('PUT', `${path}/status${DRY}`, changed)
+    expect(await asController('PUT', path, changed)).toMatchObject(refusal('cannot update', 403))
+    expect(await asController('PATCH', path, { spec: changed.spec })).toMatchObject(
+      refusal('cannot patch', 403),
+    )
+    const { spec, status } = await asController('PUT', `${path}/status${DRY}`, changed)
     expect({ spec, status }).toEqual({ spec: stored.spec, status: changed.status })
   })
 })

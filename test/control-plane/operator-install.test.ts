@@ -44,7 +44,7 @@ let plane: ControlPlane
 let client: HttpsClient
 let operator: Running
 const sets = appliedSets(() => plane, 'db')
-const tokens = { operator: '', function: '' }
+const tokens = { operator: '', mintService: '' }
 
 async function call(send: ControlPlane['adminFetch'], as: object, ...[method, path, body]: Call) {
   const type = method === 'PATCH' ? 'application/merge-patch+json' : 'application/json'
@@ -94,7 +94,7 @@ beforeAll(async () => {
     binding('Role', 'reader', ['owner']),
   ])
   tokens.operator = await plane.tokenOf('mintonce', 'mintonce-operator')
-  tokens.function = await plane.tokenOf('mintonce', 'mintonce')
+  tokens.mintService = await plane.tokenOf('mintonce', 'mintonce')
   client = createHttpsClient(plane.url, { ca: plane.ca })
 
   // It writes each status, but never connects to a database, because no admin Secret exists.
@@ -110,7 +110,7 @@ beforeAll(async () => {
   await answers({ code: 201 }, () => sets.apply('billing', accountSet('billing')))
   await sets.waitForStatus('billing')
   await answers({ code: 422 }, () => asOperator('POST', SECRETS + DRY, account('probe', FOREIGN)))
-  await answers({ code: 422 }, () => withToken(tokens.function, 'POST', SECRETS + DRY, account('probe')))
+  await answers({ code: 422 }, () => withToken(tokens.mintService, 'POST', SECRETS + DRY, account('probe')))
   await answers(refusal('you need permission', 403), () =>
     asUser('editor', 'POST', SETS + DRY, accountSet('a')),
   )
@@ -171,7 +171,7 @@ describe("the operator's token", () => {
       const name = `orders.${type.slice(-4)}.account`
       expect(await asOperator('POST', SECRETS, account(name, { type }))).toMatchObject({ code: 201 })
       const written = account(name, { type, stringData: { password: 'a' }, ...annotated('origin', 'Minted') })
-      expect(await withToken(tokens.function, 'PUT', `${SECRETS}/${name}`, written)).toMatchObject({
+      expect(await withToken(tokens.mintService, 'PUT', `${SECRETS}/${name}`, written)).toMatchObject({
         code: 200,
       })
     },
@@ -488,8 +488,8 @@ test.each([
 describe('an edit of an AccountSet', () => testRiskyEdits(() => plane))
 
 describe('the token of the mint service', () => {
-  const asFunction = (...args: Call) => withToken(tokens.function, ...args)
-  testPeoplePolicy(() => plane, asFunction, asAdmin)
+  const asMintService = (...args: Call) => withToken(tokens.mintService, ...args)
+  testPeoplePolicy(() => plane, asMintService, asAdmin)
 })
 
 describe('the chart', () => {

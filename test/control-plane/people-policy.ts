@@ -1,4 +1,4 @@
-/** The function's right to create people's Secrets. operator-install.test.ts runs these tests in its control plane. */
+/** The mint service's permission to create people's Secrets. operator-install.test.ts runs these tests in its control plane. */
 import { beforeAll, describe, expect, test, vi } from 'vitest'
 import { namePerson } from '../../src/credentials/team/names.ts'
 import { buildOverlay, objectsIn } from '../support/control-plane/shipped.ts'
@@ -19,11 +19,12 @@ import {
 
 type Caller = (...args: Call) => Promise<object>
 
-/** Starts from deploy/base and deploy/operator. It leaves the function with the rights of a plain cluster, and no teams. */
-export function testPeoplePolicy(plane: () => ControlPlane, asFunction: Caller, asAdmin: Caller): void {
+/** Starts from deploy/base and deploy/operator. It leaves the mint service with the permissions of a plain cluster, and no teams. */
+export function testPeoplePolicy(plane: () => ControlPlane, asMintService: Caller, asAdmin: Caller): void {
   const create = (secret: Anything) =>
-    asFunction('POST', `/api/v1/namespaces/${secret.metadata.namespace}/secrets${DRY}`, secret)
-  const update = (secret: Anything) => asFunction('PUT', `${SECRETS}/${secret.metadata.name}${DRY}`, secret)
+    asMintService('POST', `/api/v1/namespaces/${secret.metadata.namespace}/secrets${DRY}`, secret)
+  const update = (secret: Anything) =>
+    asMintService('PUT', `${SECRETS}/${secret.metadata.name}${DRY}`, secret)
   const createsSoon = (secret: object, expected: object) =>
     vi.waitFor(async () => expect(await create(secret)).toMatchObject(expected), SOON)
   const ours = (entries: object) =>
@@ -60,7 +61,7 @@ export function testPeoplePolicy(plane: () => ControlPlane, asFunction: Caller, 
   const DATA = 'only the key password'
 
   /** Applies only the roles and bindings, as a plain cluster has them with these components. */
-  async function narrowRights(...components: readonly string[]) {
+  async function narrowPermissions(...components: readonly string[]) {
     const overlay = { resources: ['deploy/standalone/permissions'], components }
     await plane().apply(
       objectsIn(await buildOverlay(overlay, plane())).filter(({ kind }) => /Role/.test(kind)),
@@ -79,15 +80,15 @@ export function testPeoplePolicy(plane: () => ControlPlane, asFunction: Caller, 
   })
 
   test("with the component credential-templates, creates a template's Secret", async () => {
-    await narrowRights()
+    await narrowPermissions()
     await createsSoon(LISTED, refusal(ONLY_PEOPLE))
-    await narrowRights('deploy/standalone/credential-templates')
+    await narrowPermissions('deploy/standalone/credential-templates')
     await createsSoon(LISTED, CREATED)
   })
 
   describe('on a plain cluster', () => {
     beforeAll(async () => {
-      await narrowRights()
+      await narrowPermissions()
       await createsSoon(LISTED, refusal(ONLY_PEOPLE))
     })
 

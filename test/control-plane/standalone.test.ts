@@ -15,8 +15,8 @@ beforeAll(async () => {
 })
 afterAll(() => Promise.all([page?.remove(), plane?.stop()]))
 
-/** What the function may do in a namespace, beyond what every ServiceAccount may. */
-async function rights(): Promise<readonly string[]> {
+/** What the mint service may do in a namespace, beyond what every ServiceAccount may. */
+async function permissions(): Promise<readonly string[]> {
   const of = async (name: string) => {
     const table = await succeed(plane, [
       'auth',
@@ -46,7 +46,7 @@ const COMMON = [
 
 test('on Knative, the mint service can neither create Secrets nor read HelmReleases', async () => {
   await page.run('#install-on-knative')
-  await expect.poll(rights).toEqual([...COMMON, 'secrets [get list watch update]'].sort())
+  await expect.poll(permissions).toEqual([...COMMON, 'secrets [get list watch update]'].sort())
 })
 
 test('on Knative, the monitoring manifests install the alerts, and scrape only the controllers', async () => {
@@ -67,7 +67,7 @@ test('for CredentialTemplates, the mint service can create Secrets and read Helm
     'helmreleases.helm.toolkit.fluxcd.io [get list]',
     'secrets [get list watch update create]',
   ]
-  await expect.poll(rights).toEqual([...COMMON, ...more].sort())
+  await expect.poll(permissions).toEqual([...COMMON, ...more].sort())
 })
 
 test('deploy/standalone has no webhooks, no sweep and no cert-manager objects', async () => {

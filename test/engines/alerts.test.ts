@@ -83,7 +83,7 @@ const DAY = 86_400
 const INFO = 'mintonce_build_info{pod="a"}'
 const API_SERVICE = 'aggregator_unavailable_apiservice{name="v1alpha1.credentials.cozystack.io"}'
 const TIMER = { 'mintonce_expiry_info{mode="timer"}': '1x30' }
-const helper = (pod: string) => `up{job="mintonce-logins-metrics",pod="${pod}"}`
+const loginsUp = (pod: string) => `up{job="mintonce-logins-metrics",pod="${pod}"}`
 const stuck = (reason: string) => `mintonce_login_stuck{namespace="shop",login="orders",reason="${reason}"}`
 const blocked = (reason: string) => stuck(reason).replace('stuck', 'rotation_blocked')
 const DEGRADED = 'mintonce_login_degraded{namespace="shop",login="orders"}'
@@ -146,13 +146,13 @@ const CASES: readonly Case[] = [
     'LoginStuck',
   ],
   ['a stuck Login is repaired', { [stuck('A')]: '1x27 stale' }],
-  ['the Login controller does not respond', { [helper('a')]: '0x30' }, 'LoginsDown'],
-  ['the Login controller loses its pods', { [helper('a')]: '1x5 stale' }, 'LoginsDown'],
-  ['the Login controller gets a new pod', { [helper('a')]: '1x5 stale', [helper('b')]: '_x8 1x22' }],
-  ['one of two Login controllers responds', { [helper('a')]: '0x30', [helper('b')]: '1x30' }],
+  ['the Login controller does not respond', { [loginsUp('a')]: '0x30' }, 'LoginsDown'],
+  ['the Login controller loses its pods', { [loginsUp('a')]: '1x5 stale' }, 'LoginsDown'],
+  ['the Login controller gets a new pod', { [loginsUp('a')]: '1x5 stale', [loginsUp('b')]: '_x8 1x22' }],
+  ['one of two Login controllers responds', { [loginsUp('a')]: '0x30', [loginsUp('b')]: '1x30' }],
   [
     'the Login controller responds, but may not list Logins',
-    { [helper('a')]: '1x30', ...pods('login_helper_ready', '0x30') },
+    { [loginsUp('a')]: '1x30', ...pods('login_helper_ready', '0x30') },
     'LoginsNotWatched',
   ],
   ['the Login controller loses its watches for three minutes', pods('login_helper_ready', '1x26 0x3')],
@@ -288,7 +288,7 @@ const EVERY_MINUTE = '0+60x30'
 const CONTROLLERS = {
   [OPERATOR]: '1x30',
   [WATCHES]: '1x30',
-  [helper('a')]: '1x30',
+  [loginsUp('a')]: '1x30',
   ...pods('login_helper_ready', '1x30'),
 }
 
@@ -312,7 +312,7 @@ const KNATIVE_CASES: readonly Case[] = [
     'OperatorDown',
   ],
   ['the operator has never started', { [OPERATOR]: '0x30' }, 'OperatorDown'],
-  ['the Login controller crashes', { [helper('a')]: '1x5 0x24' }, 'LoginsDown'],
+  ['the Login controller crashes', { [loginsUp('a')]: '1x5 0x24' }, 'LoginsDown'],
   ['the CronJob keeps failing', cronJob('1x30', '0+60x10 600x19'), 'ExpiryJobFailing'],
   ['the CronJob has never succeeded', cronJob('1x30'), 'ExpiryJobFailing'],
   ['the CronJob was installed five minutes ago, and has not run yet', cronJob('_x25 1x5')],

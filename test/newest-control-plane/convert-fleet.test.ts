@@ -54,7 +54,7 @@ describe(`a fleet of ${RELEASES} releases (MINTONCE_FLEET_SEED=${SEED})`, () => 
     expect([...(await usedRights(place, 'hook')), ' secrets delete', forPerUserSecrets].toSorted()).toEqual(
       await grantedRights('hook'),
     )
-    // What kube-apiserver asks beside the verb of the request is in no audit log: convert-rights.test.ts has it.
+    // What kube-apiserver asks beside the verb of the request is in no audit log: convert-permissions.test.ts has it.
     expect([...(await usedRights(place, 'job')), ' pods/exec create', forPerUserSecrets].toSorted()).toEqual(
       await grantedRights('job'),
     )

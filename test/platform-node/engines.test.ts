@@ -21,7 +21,7 @@ import {
   TENANT,
 } from '../support/node/cluster.ts'
 import { installApiService, prepareApiService, sweep, uninstall } from '../support/node/install.ts'
-import { delivered, installLoginController, uninstallHelper } from '../support/node/logins.ts'
+import { delivered, installLoginController, uninstallLoginController } from '../support/node/logins.ts'
 import { deployed, installMariadbOperator, order } from '../support/node/platform.ts'
 import { codeOf } from '../support/pages/code.ts'
 import { clickhouse, mariadb } from './clients.ts'
@@ -253,7 +253,7 @@ describe('examples/logins in one HelmRelease, with drift correction', () => {
   afterAll(async () => {
     await kubectl(`delete ${RELEASE} --ignore-not-found --timeout=6m`)
     await kubectl('delete namespace db shop --ignore-not-found --timeout=5m')
-    await uninstallHelper('deploy/logins')
+    await uninstallLoginController('deploy/logins')
   })
 
   test('the application comes up and logs in', async () => {

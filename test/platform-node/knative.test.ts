@@ -16,7 +16,12 @@ import {
 } from '../support/node/cluster.ts'
 import { IMAGES } from '../support/node/images.ts'
 import { installOnKnative, open, uninstall } from '../support/node/install.ts'
-import { delivered, HELPER_PODS, installLoginController, uninstallHelper } from '../support/node/logins.ts'
+import {
+  delivered,
+  installLoginController,
+  LOGIN_CONTROLLER_PODS,
+  uninstallLoginController,
+} from '../support/node/logins.ts'
 import { deployed, installKnativeServing, order } from '../support/node/platform.ts'
 import { followRemedies, messageOf } from '../support/node/remedies.ts'
 import { type BlockId, codeOf } from '../support/pages/code.ts'
@@ -156,7 +161,7 @@ describe('knative/logins', () => {
   afterAll(async () => {
     // Other files mint this account.
     await kubectl(`annotate ${ACCOUNT} ${DELIVER_TO}-`)
-    await uninstallHelper('knative/logins')
+    await uninstallLoginController('knative/logins')
     await kubectl(`-n ${TENANT} delete secret web-login --ignore-not-found`)
   })
 
@@ -177,7 +182,7 @@ describe('knative/logins', () => {
       sleep(35_000),
     ])
     expect(await scales()).toEqual(atZero)
-    expect((await get(HELPER_PODS)).items).toMatchObject([
+    expect((await get(LOGIN_CONTROLLER_PODS)).items).toMatchObject([
       { status: { containerStatuses: [{ ready: true, restartCount: 0 }] } },
     ])
   })

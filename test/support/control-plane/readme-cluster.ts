@@ -17,12 +17,12 @@ export interface ReadmeCluster {
   readonly stop: () => Promise<void>
 }
 
-const RIGHTS =
+const PERMISSIONS =
   /^(?:Namespace|ServiceAccount|(?:Cluster)?Role(?:Binding)?|ValidatingAdmissionPolicy(?:Binding)?)$/
 
 /**
  * The README's cluster without a node: CloudNativePG's kind `Cluster`, and mintonce behind the API server with the
- * rights of `deploy/standalone`. It has none of a platform's kinds.
+ * permissions of `deploy/standalone`. It has none of a platform's kinds.
  */
 export async function startReadmeCluster(): Promise<ReadmeCluster> {
   const plane = await startControlPlane({ isPlain: true })
@@ -52,7 +52,7 @@ async function install(plane: ControlPlane): Promise<void> {
 
 export async function installPermissions(plane: ControlPlane): Promise<void> {
   await plane.apply(
-    objectsIn(await build('deploy/standalone', plane)).filter(({ kind }) => RIGHTS.test(kind)),
+    objectsIn(await build('deploy/standalone', plane)).filter(({ kind }) => PERMISSIONS.test(kind)),
   )
 }
 

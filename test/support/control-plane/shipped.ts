@@ -67,16 +67,16 @@ export async function forgottenFiles(): Promise<readonly string[]> {
 }
 
 /**
- * What a folder is built to. A component is built in an overlay, as its users do it, with the function on Knative and
- * the platform's definition of ApplicationDefinitions. A component of the helper or the operator gets that too.
+ * What a folder is built to. A component is built in an overlay, as its users do it, with the mint service on Knative and
+ * the platform's definition of ApplicationDefinitions. A component of the Login controller or the operator gets that too.
  * Throws what kubectl complains about, warnings included.
  */
 export async function build(folder: string, plane: Pick<ControlPlane, 'kubectl'>): Promise<string> {
   const { kind } = await readKustomization(folder)
   if (kind === 'Kustomization') return kustomize(join(ROOT, folder), plane)
-  const helper = folder.startsWith('deploy/logins/') ? ['knative/logins'] : []
+  const logins = folder.startsWith('deploy/logins/') ? ['knative/logins'] : []
   const operator = folder.startsWith('deploy/operator/') ? ['deploy/operator'] : []
-  const resources = ['crd.yaml', 'knative', ...helper, ...operator]
+  const resources = ['crd.yaml', 'knative', ...logins, ...operator]
   return buildOverlay({ resources, components: [folder] }, plane)
 }
 

@@ -56,7 +56,7 @@ interface PodOptions {
   readonly settings?: Readonly<Record<string, string>>
 }
 
-/** For the kubelet: the function with the settings of the container in this object, as its ServiceAccount, on this machine. */
+/** For the kubelet: the mint service with the settings of the container in this object, as its ServiceAccount, on this machine. */
 export async function startPod(
   plane: ControlPlane,
   owner: string,

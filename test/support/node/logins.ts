@@ -7,7 +7,7 @@ import { inTemporaryFolder } from './platform.ts'
 
 type Folder = 'deploy/logins' | 'knative/logins'
 
-export const HELPER_PODS = '-n mintonce pods -l app.kubernetes.io/component=logins'
+export const LOGIN_CONTROLLER_PODS = '-n mintonce pods -l app.kubernetes.io/component=logins'
 
 const pathOf = (folder: Folder) => join(import.meta.dirname, '../../..', folder)
 
@@ -24,7 +24,7 @@ export async function installLoginController(folder: Folder): Promise<void> {
 }
 
 /** Removes the CRD too, and so every Login. */
-export const uninstallHelper = (folder: Folder): Promise<string> =>
+export const uninstallLoginController = (folder: Folder): Promise<string> =>
   kubectl('delete --ignore-not-found --cascade=foreground --timeout=3m -k', pathOf(folder))
 
 /** Removes the namespaces that the examples use, and keeps mintonce. */
@@ -40,7 +40,7 @@ export async function removeExamples(): Promise<void> {
 
 /** Removes the Login controller and the examples. */
 export async function uninstallLogins(): Promise<void> {
-  await uninstallHelper('deploy/logins')
+  await uninstallLoginController('deploy/logins')
   await removeExamples()
 }
 
