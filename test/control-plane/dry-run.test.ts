@@ -14,7 +14,7 @@ import { type ControlPlane, startControlPlane } from '../support/control-plane/s
 import { type Anything, APPLY_INPUT } from '../support/kube.ts'
 
 const DRY_RUN = [...APPLY_INPUT, '--dry-run=server']
-const HELPERS = ['deploy/logins', 'knative/logins']
+const LOGIN_CONTROLLERS = ['deploy/logins', 'knative/logins']
 
 const folders = await shippedFolders()
 
@@ -41,7 +41,7 @@ afterAll(() => plane?.stop())
 
 test('every manifest is part of a kustomization', async () => {
   expect(await shippedFiles()).toEqual(
-    expect.arrayContaining(['deploy/apiserver/deployment.yaml', 'knative/serving/service.yaml']),
+    expect.arrayContaining(['deploy/standalone/service/deployment.yaml', 'knative/serving/service.yaml']),
   )
   expect(await forgottenFiles()).toEqual([])
 })
@@ -74,12 +74,13 @@ test.each([
 test.each([
   'knative',
   'deploy/apiserver',
-  ...HELPERS,
+  'deploy/platform',
+  ...LOGIN_CONTROLLERS,
   'deploy/operator',
   'deploy/complete',
   'knative/complete',
 ])('%s: one line of an overlay names the image', async (folder) => {
-  // Of every container: the function itself, and its sweep where there is one.
+  // Of every container: the mint service itself, and its sweep where there is one.
   const imagesIn = (text: string) => [
     ...new Set([...text.matchAll(/ image: (.*)/g)].map(([, image]) => image)),
   ]
@@ -100,15 +101,20 @@ test.each([
   expect(new Set(objectsIn(await built(folder)))).toEqual(new Set(texts.flatMap(objectsIn)))
 })
 
+test('deploy/apiserver with deploy/self-signed equals deploy/platform', async () => {
+  const overlay = { resources: ['deploy/apiserver'], components: ['deploy/self-signed'] }
+  expect(await buildOverlay(overlay, plane)).toBe(await built('deploy/platform'))
+})
+
 test.each([
   ['knative/sweep', ['CronJob', 'NetworkPolicy']],
   ['deploy/webhooks-by-url', ['MutatingWebhookConfiguration', 'ValidatingWebhookConfiguration']],
-])('%s takes only %j from deploy/apiserver', async (folder, kinds) => {
+])('%s has only %j', async (folder, kinds) => {
   expect(objectsIn(await built(folder)).map(({ kind }) => kind)).toEqual(kinds)
 })
 
 test.each([
-  ...HELPERS.map((folder) => [folder, 'deploy/logins/chosen-namespaces']),
+  ...LOGIN_CONTROLLERS.map((folder) => [folder, 'deploy/logins/chosen-namespaces']),
   ['deploy/operator', 'deploy/operator/chosen-namespaces'],
 ])(
   '%s: %s omits only the cluster-wide permissions, except for reading Logins and the id of the cluster',
@@ -132,7 +138,7 @@ describe('publishing CAs', () => {
   test.each([
     // The CronJob for expiry publishes nothing.
     ['knative', 2, 1],
-    // The function, and the CronJob that walks all declarations.
+    // The mint service, and the CronJob that walks all declarations.
     ['deploy/apiserver', 2, 2],
   ])('is enabled by a component on %s, and disabled without it', async (folder, containers, switched) => {
     const text = await buildOverlay({ resources: [folder], components: ['deploy/trust-anchor'] }, plane)
