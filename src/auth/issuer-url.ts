@@ -1,6 +1,7 @@
 /** Parses and checks the URLs of an OIDC issuer, both configured ones and the one in its discovery document. */
 
-const LOOPBACK = /^(localhost|127\.\d+\.\d+\.\d+|\[::1\])$/
+import { isLoopback } from '../core/loopback.ts'
+
 const CLUSTER_HOST = /^kubernetes\.default(\.svc(\..+)?)?\.?$/
 const WELL_KNOWN = '/.well-known/openid-configuration'
 
@@ -9,7 +10,7 @@ export const parseStrictUrl = (text: string): URL | undefined =>
   /^[a-z]+:\/\/[^\s\\]+$/i.test(text) && URL.canParse(text) ? new URL(text) : undefined
 
 export const isSecure = ({ protocol, hostname }: URL, allowLoopbackHttp: boolean): boolean =>
-  protocol === 'https:' || (allowLoopbackHttp && protocol === 'http:' && LOOPBACK.test(hostname))
+  protocol === 'https:' || (allowLoopbackHttp && protocol === 'http:' && isLoopback(hostname))
 
 /** Whether the URL has a username or password. They would be sent to the server, and `fetch` rejects them. */
 export const hasCredentials = ({ username, password }: URL): boolean => username !== '' || password !== ''

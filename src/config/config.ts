@@ -2,10 +2,12 @@
  * Reads and validates the settings of the mint service, and defines their defaults. They come from environment
  * variables, or from the text bindings of a worker. An unknown `MINTONCE_` variable is an error.
  */
+
 import type { IssuerConfig } from '../auth/authentication-config.ts'
 import type { EventSenders } from '../auth/event-sender.ts'
 import type { LogLevel } from '../core/deps.ts'
 import { LOG_LEVELS } from '../core/log.ts'
+import { isHttpOnLoopback } from '../core/loopback.ts'
 import type { ExpiryMode } from '../credentials/expiry/expiry.ts'
 import { CLUSTER_SERVICES, type WebhookHosts } from '../definitions/webhook-hosts.ts'
 import { readAnchors } from './anchors.ts'
@@ -80,9 +82,14 @@ const CALLER_VARIABLES = [
 const SERVICE_ACCOUNT = '/var/run/secrets/kubernetes.io/serviceaccount'
 /** Matches a listen address, by its syntax only. Listening fails later if the machine lacks the address. */
 const LISTEN_ADDRESS = /^(localhost|[\d.]+|[\da-fA-F:.]*:[\da-fA-F:.%a-z]*)$/
-/** Matches the URL of the API server. The token is sent to this URL, so plain HTTP is allowed only on loopback. */
-const KUBE_URL = /^(https:\/\/[^/?#@\s]+|http:\/\/(127(\.\d+){3}|localhost|\[::1\])(:\d+)?)$/
+const ORIGIN = /^https?:\/\/[^/?#@\s]+$/
 const DNS_SUBDOMAIN = /^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)+$/
+
+const isApiGroup = (text: string): boolean => DNS_SUBDOMAIN.test(text)
+
+/** Whether this can be the URL of the API server. It receives the token, so plain HTTP is allowed only on loopback. */
+const isKubeUrl = (url: string): boolean =>
+  ORIGIN.test(url) && (url.startsWith('https:') || isHttpOnLoopback(url))
 
 /** Reads all settings. Throws one ConfigError that lists every mistake with its variable. */
 export async function readConfig(variables: Variables, host: Host = {}): Promise<Config> {
@@ -90,7 +97,7 @@ export async function readConfig(variables: Variables, host: Host = {}): Promise
   const read = createVariableReader(env)
   const config: Config = {
     issuers: await readIssuers(read, host),
-    group: read.matching('MINTONCE_API_GROUP', 'core.cozystack.io', DNS_SUBDOMAIN, 'an API group'),
+    group: read.matching('MINTONCE_API_GROUP', 'core.cozystack.io', isApiGroup, 'an API group'),
     audiences: read.list('MINTONCE_AUDIENCES', ['mintonce']),
     clockToleranceSeconds: read.whole('MINTONCE_CLOCK_TOLERANCE_SECONDS', 30, 0, 120),
     listenAddress: read.text('MINTONCE_LISTEN_ADDRESS'),
@@ -110,7 +117,7 @@ export async function readConfig(variables: Variables, host: Host = {}): Promise
     kubeUrl: read.matching(
       'MINTONCE_KUBE_URL',
       inClusterUrl(env),
-      KUBE_URL,
+      isKubeUrl,
       'https://host:port (http only to a loopback address)',
     ),
     kubeCaFile: read.text('MINTONCE_KUBE_CA_FILE') ?? `${SERVICE_ACCOUNT}/ca.crt`,

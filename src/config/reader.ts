@@ -53,9 +53,9 @@ export function createVariableReader(env: Variables) {
     words: (name: string): readonly string[] => text(name)?.match(/\S+/g) ?? [],
     list: (name: string, fallback: readonly string[] = []): readonly string[] =>
       (text(name)?.split(',') ?? fallback).map((item) => item.trim()).filter(Boolean),
-    matching(name: string, fallback: string, pattern: RegExp, what: string): string {
+    matching(name: string, fallback: string, isValid: (value: string) => boolean, what: string): string {
       const value = text(name) ?? fallback
-      if (!pattern.test(value)) reject(name, `must be ${what}, such as ${fallback}`)
+      if (!isValid(value)) reject(name, `must be ${what}, such as ${fallback}`)
       return value
     },
     /** The variables that no getter has asked for. */

@@ -7,6 +7,7 @@ import { homedir } from 'node:os'
 import { join } from 'node:path'
 import { toExchange } from '../client/exchange.ts'
 import { filledAt } from '../core/json.ts'
+import { isHttpOnLoopback } from '../core/loopback.ts'
 import { readText } from '../k8s/node-files.ts'
 import { openKubeconfig } from '../k8s/node-kubeconfig.ts'
 import { parseManifests } from '../k8s/node-yaml.ts'
@@ -14,7 +15,7 @@ import { VERSION } from '../version.ts'
 import { EXIT, KubectlError } from './exit-codes.ts'
 import { flagValues } from './flags.ts'
 import { readImpersonation } from './impersonation.ts'
-import { HTTP_ON_LOOPBACK, type Kubectl } from './kubectl.ts'
+import type { Kubectl } from './kubectl.ts'
 
 /** Reaches the cluster without kubectl, as the `mintonce` commands do. */
 export async function openDirect(flags: readonly string[], mayPrompt: boolean): Promise<Kubectl> {
@@ -33,7 +34,7 @@ export async function openDirect(flags: readonly string[], mayPrompt: boolean): 
   const { server, namespace } = access
   async function fetch(request: Request, timeoutMs: number | undefined): Promise<Response> {
     const credentials = await access.credentials(request.signal)
-    if (credentials.headers.authorization && server.startsWith('http:') && !HTTP_ON_LOOPBACK.test(server))
+    if (credentials.headers.authorization && server.startsWith('http:') && !isHttpOnLoopback(server))
       throw new KubectlError(EXIT.usage, `error: refusing to send a token to ${server}: use https://`)
     request.headers.set('User-Agent', `kubectl-mintonce/${VERSION}`)
     const signal = timeoutMs && AbortSignal.timeout(timeoutMs)

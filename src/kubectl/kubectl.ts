@@ -3,6 +3,7 @@
  * *ordinary* request starts its own kubectl process with `--raw`. Where possible, requests share one `kubectl proxy`
  * instead (`share-proxy.ts`). A *plugin* in this file is a credential plugin of the kubeconfig.
  */
+import { isHttpOnLoopback } from '../core/loopback.ts'
 import { findNamespace, type Kubeconfig, readKubeconfig } from './kubeconfig.ts'
 import { type StartedProxy, startProxy } from './proxy.ts'
 import { findMissingPrefix, sendRaw } from './raw-request.ts'
@@ -25,8 +26,6 @@ export interface Kubectl extends Transport {
  * server.
  */
 export const BASE_URL = 'https://kubectl.invalid'
-
-export const HTTP_ON_LOOPBACK = /^http:\/\/(127(\.\d+){3}|localhost|\[::1\])(:\d+)?(\/|$)/
 
 /**
  * Opens a cluster through kubectl, and checks the kubeconfig without sending anything. `flags` are passed to every run
@@ -58,7 +57,7 @@ export async function openKubectl(
  * `mintonce dev` needs one.
  */
 const wouldOmitToken = ({ server, hasToken, hasProxyUrl }: Kubeconfig): boolean =>
-  hasToken && HTTP_ON_LOOPBACK.test(server) && !hasProxyUrl
+  hasToken && isHttpOnLoopback(server) && !hasProxyUrl
 
 /**
  * Whether the kubeconfig or the environment sets an HTTP proxy. For a WebSocket, `kubectl proxy` would ignore these

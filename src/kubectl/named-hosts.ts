@@ -2,7 +2,9 @@
  * Finds the servers that the arguments of a database tool name. Such an argument replaces the host of a tunnel
  * but not its port, so `pg_restore -h localhost` would overwrite the account's own database.
  */
+
 import { basename } from 'node:path'
+import { isLoopback } from '../core/loopback.ts'
 import { parseServerAddress } from '../core/server-address.ts'
 import type { Location } from './address.ts'
 
@@ -135,7 +137,7 @@ function hostsOfConnectionString(text: string): readonly string[] {
 
 /** Whether `host` is that of the account's address. A loopback address never is, because it means the user's machine. */
 export function isOwnHost(host: string, { address, tunnel }: Location): boolean {
-  if (/^(localhost|127\.[\d.]+|::1)$/i.test(host)) return false
+  if (isLoopback(host)) return false
   return [address, tunnel?.address].some((text) => {
     const own = parseServerAddress(text)?.host
     return own !== undefined && withoutClusterDomain(own) === withoutClusterDomain(host)

@@ -1,10 +1,11 @@
 /** Decides how a request reaches the host of `--server`, so that no token crosses a network in plain text. */
+
 import { lookup } from 'node:dns/promises'
+import { isHttpOnLoopback } from '../../core/loopback.ts'
 import { DEFAULT_CLUSTER_DOMAIN, parseServiceHost } from '../../core/service-host.ts'
 import type { Env } from '../../k8s/node-files.ts'
 import { EXIT } from '../exit-codes.ts'
 import { readPodNamespace } from '../kubeconfig.ts'
-import { HTTP_ON_LOOPBACK } from '../kubectl.ts'
 import { ServerError } from './error.ts'
 
 export interface ServicePort {
@@ -28,7 +29,7 @@ export async function findTunnelTarget(
   env: Env,
   resolve = resolveHost,
 ): Promise<ServicePort | undefined> {
-  if (HTTP_ON_LOOPBACK.test(url.href)) return undefined
+  if (isHttpOnLoopback(url.href)) return undefined
   const isPlain = url.protocol === 'http:'
   if (env.KUBERNETES_SERVICE_HOST !== undefined) {
     if (isPlain && !(await isServiceOfThisCluster(url.hostname, env, resolve))) throw rejectPlainHttp(url)

@@ -1,5 +1,7 @@
 /** The connections that the components need (docs/installation/network-policies.md). */
+
 import { isIP } from 'node:net'
+import { isLoopback } from '../../../core/loopback.ts'
 import { readEndpoint } from '../../../databases/admin-secret/endpoint.ts'
 import { EndpointError } from '../../../databases/admin-secret/endpoint-error.ts'
 import type { AccountSet } from '../../../k8s/crds/account-set.ts'
@@ -72,7 +74,7 @@ export async function readDatabaseConnections(
   for (const set of sets.filter(({ metadata }) => isServed(metadata.namespace)))
     for (const { host, port } of await findServers(reader, set)) {
       // A proxy in the operator's pod is not subject to policies.
-      if (/^(localhost|127\.[\d.]+|::1)$/.test(host)) continue
+      if (isLoopback(host)) continue
       if (!isIP(host)) connections.push(DNS)
       const ports = (await findPodPorts(reader, host, port)).map(tcp)
       const activity = `reaching databases on port ${ports[0]?.port}`

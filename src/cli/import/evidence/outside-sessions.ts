@@ -1,4 +1,5 @@
 /** Finds the sessions that none of a user's known clients accounts for. A revocation would lock such a client out. */
+import { isLocalhost } from '../../../core/loopback.ts'
 import type { Workload } from '../cluster/workloads.ts'
 import type { Sessions } from '../findings.ts'
 import type { Suspect } from './clients.ts'
@@ -24,7 +25,7 @@ export function isFromSidecar(
 ): boolean {
   const runsThisServer = ({ pods }: Workload) => pods.some(({ addresses }) => addresses.some(isOpaque))
   return (
-    ['127.0.0.1', '::1', 'localhost'].includes(address ?? '') &&
+    isLocalhost(address ?? '') &&
     suspects.some(
       (each) => each.kind === 'sidecar' && each.username === username && runsThisServer(each.workload),
     )

@@ -1,6 +1,8 @@
 /** Resolves hostnames and session addresses, and identifies the workloads that run the server and its poolers. */
+
 import { isIP } from 'node:net'
 import type { V1Service } from '@kubernetes/client-node'
+import { isLoopback } from '../../../core/loopback.ts'
 import { parseServiceHost } from '../../../core/service-host.ts'
 import type { Container } from '../cluster/inputs.ts'
 import type { Inventory } from '../cluster/inventory.ts'
@@ -155,7 +157,6 @@ export function readTopology(
     },
     isServer: (workload) => runsDatabase(workload) || serverTitles.has(titleOf(workload)),
     workloadAt: (address) => byAddress.get(address ?? ''),
-    isOpaque: (address) =>
-      address === null || /^(127\.|::1$|localhost$)/.test(address) || serverAddresses.includes(address),
+    isOpaque: (address) => address === null || isLoopback(address) || serverAddresses.includes(address),
   }
 }

@@ -3,17 +3,16 @@
  * address.
  */
 
+import { isLocalhost } from '../../../core/loopback.ts'
 import { hasWildcard } from '../../../databases/mysql/patterns.ts'
 import type { AccountName } from './grants.ts'
 import { bestOf, type HostRules, matchesHost, rankHost } from './patterns.ts'
 
 type Login = AccountName & { readonly isLocked: boolean }
 
-const LOCAL_HOSTS = ['localhost', '127.0.0.1', '::1']
-
 /** The accounts of one user that a pod at an unknown address is likely to use. */
 export function findRemoteAccounts<T extends Login>(accounts: readonly T[]): readonly T[] {
-  const remote = bestOf(accounts, ({ host }) => Number(!LOCAL_HOSTS.includes(host)))
+  const remote = bestOf(accounts, ({ host }) => Number(!isLocalhost(host)))
   return bestOf(remote, ({ isLocked }) => Number(!isLocked))
 }
 

@@ -2,8 +2,10 @@
  * Resolves pg_hba.conf for the application's pods. A test login would prove nothing, because a tunnel has a different
  * source address.
  */
+
 import { BlockList, isIP } from 'node:net'
 import type { Query } from '../../../databases/postgresql/client.ts'
+import { isLocal } from '../../../databases/postgresql/differences/hba.ts'
 import type { Difference } from '../server.ts'
 
 export interface HbaRule {
@@ -42,7 +44,7 @@ export async function readHbaRules(query: Query): Promise<readonly HbaRule[] | u
  * which do not count, because no other pod can have them.
  */
 export const trustsNetwork = ({ method, address }: HbaRule): boolean =>
-  method === 'trust' && !/^(127\.|::1$|localhost$|samehost$)/.test(address ?? '')
+  method === 'trust' && !isLocal(address)
 
 /**
  * Lists the role $1 and all roles that it is a member of. As in pg_hba.conf, a superuser is a member only of the roles

@@ -1,4 +1,5 @@
 /** Changes the admin user's own password on MySQL and MariaDB. */
+import { isLocalhost } from '../../../core/loopback.ts'
 import { fingerprint } from '../../../core/text.ts'
 import { IDLE_SECONDS, LOCK_WAIT_SECONDS } from '../../../databases/driver.ts'
 import type { Endpoint, HostAndPort } from '../../../databases/endpoint.ts'
@@ -19,8 +20,6 @@ const SET_UP = `SET NAMES utf8mb4, SESSION sql_mode = 'STRICT_ALL_TABLES', autoc
  */
 const SUPERUSER_GRANT =
   /^GRANT [A-Z0-9_, ]+ ON \*\.\* .*WITH GRANT OPTION|^GRANT [A-Z0-9_, ]*\b(ALL PRIVILEGES|SUPER|SYSTEM_USER)\b[A-Z0-9_, ]* ON \*\.\* /
-
-const LOOPBACK = ['localhost', '127.0.0.1', '::1']
 
 /** The query for the hosts at which a username exists. It skips MariaDB's roles, which have an empty host. */
 const HOSTS =
@@ -51,9 +50,9 @@ async function checkAccounts(query: Query, username: string): Promise<readonly s
   const others = hosts.filter((each) => each !== host)
   if (name === username && others.length === 0) return []
   const list = others.map((each) => accountOf(username, each)).join(', ')
-  if (name === username && !LOOPBACK.includes(host) && others.every((each) => LOOPBACK.includes(each)))
+  if (name === username && !isLocalhost(host) && others.every(isLocalhost))
     return [`the password of ${list} does not change, because that is a separate account`]
-  const remedy = LOOPBACK.includes(host)
+  const remedy = isLocalhost(host)
     ? 'Run the command inside the cluster, for example as the CronJob'
     : 'Use an admin user that exists at only one host'
   throw new RotationError(

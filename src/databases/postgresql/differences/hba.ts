@@ -1,5 +1,7 @@
 /** Checks the rules in pg_hba.conf for the two users of an entry, if the admin user may read them. */
+
 import { BlockList, isIP } from 'node:net'
+import { isLoopback } from '../../../core/loopback.ts'
 import type { Comparison, Difference } from '../../comparison.ts'
 import { identifier } from '../client.ts'
 
@@ -86,8 +88,9 @@ export function admitsNeither(
   return rules.length > 0 && !isAdmitted(holder) && !isAdmitted(other)
 }
 
-const isLocal = (address: string | null): boolean =>
-  address === null || /^(127\.|::1$|localhost$|samehost$)/.test(address)
+/** Whether an address in pg_hba.conf, or that of a client, is on the server's own machine. Null stands for a socket. */
+export const isLocal = (address: string | null): boolean =>
+  address === null || address === 'samehost' || isLoopback(address)
 
 /** The rule's connections to this database, one rule for each name. A keyword or a pattern is assumed to match. */
 function narrowTo(database: string | undefined, rule: Rule): readonly Rule[] {
