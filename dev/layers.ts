@@ -7,6 +7,8 @@
 const BASE = 'core k8s formats #digests'
 /** The ConfigMap of a block, which the plugin writes and the mint service reads. */
 const BLOCK = 'credentials/team/block.ts'
+/** The response types of the API. The npm package publishes this file, so it imports nothing. */
+const API = 'client/api.ts'
 const ACCOUNTS = `${BASE} definitions credentials ${BLOCK}`
 const HANDLERS = `${ACCOUNTS} engines auth hono hono/*`
 const PLATFORM = 'platform/accounts platform/sync platform/trust-anchor'
@@ -24,6 +26,7 @@ export const ANYTHING = '*'
 export const LAYERS: Readonly<Record<string, string>> = {
   'version.ts': '',
   core: 'hono/utils/*',
+  [API]: '',
   k8s: 'core',
   'k8s/crds': 'core',
   'k8s/node-*': 'core k8s version.ts node:* @exodus/* @kubernetes/* yaml',
@@ -33,10 +36,10 @@ export const LAYERS: Readonly<Record<string, string>> = {
 
   // The mint service. It also runs in a worker, so it needs nothing that only Node has.
   auth: 'core k8s jose jose/*',
-  engines: `${BASE} k8s/crds`,
+  engines: `${BASE} ${API} k8s/crds`,
   definitions: `${BASE} version.ts @bufbuild/*`,
   [BLOCK]: 'core #digests',
-  credentials: `${BASE} ${BLOCK} definitions engines`,
+  credentials: `${BASE} ${API} ${BLOCK} definitions engines`,
   handlers: `${HANDLERS} #web-ui-files`,
   'platform/accounts': `${ACCOUNTS} engines`,
   'platform/sync': `${ACCOUNTS} platform/accounts`,
@@ -49,7 +52,7 @@ export const LAYERS: Readonly<Record<string, string>> = {
   'app.ts': `${HANDLERS} handlers platform platform/sync/routes`,
 
   // Callers of the mint service's API. They import none of its code.
-  client: 'core',
+  client: `core ${API}`,
   ui: 'core client k8s/crds hono hono/*',
   kubectl: `core client k8s k8s/node-* ${BLOCK} version.ts node:* ws`,
   'controllers/runtime': `${CONTROLLER} @kubernetes/*`,

@@ -1,4 +1,4 @@
-/** The response types of the `v1alpha1` API. */
+/** The response types of the `v1alpha1` API, which the mint service and its clients share. */
 
 /** Who has the password of an account, and since when. Never the password. */
 export interface Credential {

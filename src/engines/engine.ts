@@ -1,5 +1,6 @@
 /** The interface that each engine file implements, and the messages that they share. */
 
+import type { Credential } from '../client/api.ts'
 import type { Failure } from '../core/failure.ts'
 import { type Maybe, type Remark, remark, toSentence } from '../core/finding.ts'
 import type { Json } from '../core/json.ts'
@@ -201,49 +202,38 @@ export interface EngineVerdict {
   readonly report?: DatabaseReport
 }
 
+/** The fields of a `DatabaseReport` that a Credential shows unchanged. */
+type ShownReport = Pick<
+  Credential['status'],
+  | 'missingRights'
+  | 'unequalUsers'
+  | 'exclusiveAccess'
+  | 'hasRetiredPassword'
+  | 'blockingCode'
+  | 'keepsSessions'
+  | 'uncheckedReplicas'
+  | 'hasUnlistedReplicas'
+  | 'staysLocked'
+  | 'reportedMembers'
+  | 'mayHaveLostMembers'
+  | 'clientHost'
+  | 'sessions'
+>
+
 /** What only an operator that logs in to the database can tell. */
-export interface DatabaseReport {
+export interface DatabaseReport extends ShownReport {
   /** Set if the user can log in with a password that the Secret does not have. */
   readonly hasOtherPassword?: true
   /** Set if the password is stale because its AccountSet was deleted. */
   readonly isEndedByDeletion?: true
-  /** What the user's access level cannot read or write. */
-  readonly missingRights?: string
-  /** How the user differs from the other user of its entry. */
-  readonly unequalUsers?: string
-  /** The access that the user has and the other user of its entry lacks. */
-  readonly exclusiveAccess?: string
-  /** Set if a rotation had retired the password before a restore brought it back. */
-  readonly hasRetiredPassword?: true
-  /** Stored code that would block the revocation of the user's password. */
-  readonly blockingCode?: string
-  /** Set if revoking a password does not terminate the user's sessions. */
-  readonly keepsSessions?: true
-  /** The replicas on which a revoked password and its sessions may still work, although the primary is up to date. */
-  readonly uncheckedReplicas?: readonly string[]
-  /** Set if PostgreSQL has standbys on which revoking a password does not terminate the user's sessions. */
-  readonly hasUnlistedReplicas?: true
-  /** Set if an unfinished revocation keeps the user locked, so that none of its passwords works. */
-  readonly staysLocked?: true
   /** Set if the spec no longer lists the account or its team. The operator deletes the Secret once the user is locked. */
   readonly isRemoved?: true
-  /** For a team's own Secret: the number of member accounts, including slots, that the status mentions. */
-  readonly reportedMembers?: number
-  /** For a team's own Secret: set if a member's Secret may have been deleted, and their user is not locked yet. */
-  readonly mayHaveLostMembers?: true
   /** Set if the change is not applied, and the status has no room to show whether it has failed. */
   readonly mayHaveFailed?: true
   /** The end date of the account's team. An entry's is in its own Secret. */
   readonly notAfter?: string
   /** When the operator ended the Secret's password because of an end date. */
   readonly expiredAt?: string
-  /** The AccountSet's `spec.server.clientHost`, which may be a connection pooler. */
-  readonly clientHost?: string
-  readonly sessions?: {
-    readonly count: number
-    readonly addresses: readonly string[]
-    readonly checkedAt: string
-  }
 }
 
 /** Reads the Secret's namespace. A read that fails finds nothing; `applied.ts` reports the failure. */

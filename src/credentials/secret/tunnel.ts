@@ -2,7 +2,7 @@
  * Reads the annotations in which an account Secret specifies the Service through which users open a tunnel to the
  * server.
  */
-import type { ClientTls } from '../../core/client-tls.ts'
+import type { Tunnel } from '../../client/api.ts'
 import { textAt } from '../../core/json.ts'
 import type { Secret } from '../../k8s/objects.ts'
 import { readAddress } from './address.ts'
@@ -15,13 +15,6 @@ export const TUNNEL_ADDRESS = 'credentials.cozystack.io/tunnel-address'
 export const TUNNEL_TLS_MODE = 'credentials.cozystack.io/tunnel-tls-mode'
 export const TUNNEL_TLS_CA = 'credentials.cozystack.io/tunnel-tls-ca'
 
-export interface AccountTunnel {
-  readonly service: string
-  readonly port: number
-  readonly address?: string
-  readonly tls?: ClientTls
-}
-
 const SERVICE_AND_PORT = /^([a-z0-9](?:[-a-z0-9]{0,61}[a-z0-9])?):([1-9]\d{0,4})$/
 const HIGHEST_PORT = 65_535
 
@@ -30,7 +23,7 @@ const HIGHEST_PORT = 65_535
  * never quote a value that may hold a secret.
  */
 export function readTunnel(secret: Secret): {
-  readonly tunnel: AccountTunnel | undefined
+  readonly tunnel: Tunnel | undefined
   readonly problems: readonly string[]
 } {
   const text = textAt(secret.metadata.annotations, TUNNEL)

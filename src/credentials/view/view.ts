@@ -3,7 +3,7 @@
  * `readCredential` reads the Secret, the caller then checks the engine (`engines/applied.ts`), and `completeView` adds
  * the result.
  */
-import type { ClientTls } from '../../core/client-tls.ts'
+import type { Credential } from '../../client/api.ts'
 import { EXPIRY_AUTHOR } from '../../core/expired.ts'
 import { textAt } from '../../core/json.ts'
 import { ACCOUNT_LABEL, ACCOUNT_SET_LABEL, TEAM_LABEL } from '../../core/labels.ts'
@@ -23,70 +23,21 @@ import { readLockedAt } from '../secret/locked-at.ts'
 import { declaredLocation, describeRename, examineSecret, lastWrite } from '../secret/origin.ts'
 import { identifyDeclarer } from '../secret/ownership.ts'
 import { requiresReason } from '../secret/reason.ts'
-import { type AccountRecord, type HistoryEntry, type Origin, readRecord } from '../secret/record.ts'
+import { type AccountRecord, readRecord } from '../secret/record.ts'
 import { readTls } from '../secret/tls.ts'
-import { type AccountTunnel, readTunnel } from '../secret/tunnel.ts'
+import { readTunnel } from '../secret/tunnel.ts'
 import { guessFormat } from '../secret/value-location.ts'
 import { teamCredential } from '../team/names.ts'
 import { readPerson, readTeam, TEAM_FORMAT } from '../team/secrets.ts'
 
-/** What the API shows of an account Secret. It has neither the data nor the operators' labels. */
-export interface CredentialView {
-  readonly metadata: {
-    readonly name: string
-    readonly namespace: string
-    readonly uid: string
-    readonly resourceVersion: string
+/**
+ * What the API shows of an account Secret: the client's `Credential`, with the metadata that only Kubernetes tools read. It
+ * has neither the data nor the operators' labels.
+ */
+export interface CredentialView extends Credential {
+  readonly metadata: Credential['metadata'] & {
     readonly creationTimestamp: string | undefined
     readonly labels: Readonly<Record<string, string>>
-  }
-  readonly spec: {
-    /** The application that the account belongs to. Only set on a platform. */
-    readonly application?: { readonly apiGroup: string; readonly kind: string; readonly name: string }
-    readonly user: string
-    readonly deliverTo?: string
-    readonly format?: string
-    readonly inFile?: true
-    readonly maxExpirationSeconds?: number
-    readonly notAfter?: string
-    readonly address?: string
-    readonly accountSet?: string
-    readonly tls?: ClientTls
-    readonly tunnel?: AccountTunnel
-    /** The name of a team's Credential, on the team and on the accounts of its members. */
-    readonly team?: string
-    readonly person?: string
-    readonly slot?: number
-    readonly requireReason?: true
-  }
-  readonly status: {
-    readonly password: {
-      readonly origin: Origin
-      readonly id?: string
-      readonly at?: string
-      readonly by?: string
-      readonly expiresAt?: string
-      readonly overdue?: true
-      readonly setElsewhere?: true
-      readonly changedOutside?: true
-      readonly message?: string
-    }
-    readonly history: readonly Omit<HistoryEntry, 'wrote'>[]
-    readonly conditions?: readonly Applied[]
-    readonly keepsSessions?: true
-    readonly uncheckedReplicas?: readonly string[]
-    readonly hasUnlistedReplicas?: true
-    readonly staysLocked?: true
-    readonly lockedAt?: string
-    readonly reportedMembers?: number
-    readonly mayHaveLostMembers?: true
-    readonly clientHost?: string
-    readonly missingRights?: string
-    readonly unequalUsers?: string
-    readonly exclusiveAccess?: string
-    readonly hasRetiredPassword?: true
-    readonly blockingCode?: string
-    readonly sessions?: DatabaseReport['sessions']
   }
 }
 
