@@ -1,6 +1,6 @@
 /** A Login's conditions, and their reasons. */
 
-import type { Obstacle } from '../../../src/controllers/logins/obstacles/obstacles.ts'
+import type { Obstacle } from '../../../src/controllers/logins/obstacles/obstacle.ts'
 import type { State } from '../../../src/controllers/logins/status.ts'
 import type { LoginCondition } from '../../../src/k8s/crds/login.ts'
 

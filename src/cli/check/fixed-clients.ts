@@ -3,7 +3,7 @@
  * Login controller does not read these kinds, so it cannot block the rotation that locks them out.
  */
 import { adviseDualPassword, allowsDualPassword } from '../../controllers/logins/obstacles/fixed-username.ts'
-import type { Obstacle } from '../../controllers/logins/obstacles/obstacles.ts'
+import type { Obstacle } from '../../controllers/logins/obstacles/obstacle.ts'
 import { findKeysWith } from '../../controllers/logins/obstacles/setup.ts'
 import type { DeclaredAccount } from './find-accounts.ts'
 import type { Input } from './input.ts'

@@ -1,5 +1,5 @@
 /** Prints the operator's warning about the users of a Login, such as that they differ. It does not change the exit code. */
-import { OPERATOR_REASONS } from '../../controllers/logins/obstacles/obstacles.ts'
+import { OPERATOR_REASONS } from '../../controllers/logins/obstacles/obstacle.ts'
 import { findCondition, type Login } from '../../k8s/crds/login.ts'
 import { readAccounts } from './admin-secret.ts'
 import type { RotateServices } from './services.ts'

@@ -1,9 +1,73 @@
-/** For a workload that does not take its username from the Secret: finds where the name is set, and words the remedy. */
+/** Finds the consumers that do not take their username from the Secret, and words the remedy. */
 
-import type { Consumer } from '../consumers/consumers.ts'
-import { allKeys } from '../consumers/uses.ts'
+import { type Consumer, kubectlName } from '../consumers/consumers.ts'
+import { allKeys, takesAny } from '../consumers/uses.ts'
 import { hasUsername } from '../secret/placeholders.ts'
+import type { Obstacle } from './obstacle.ts'
+import type { Context, Rule } from './rule.ts'
 import type { RotationSetup } from './setup.ts'
+
+/**
+ * Finds a consumer that takes the password from the Secret but not the username, as in the charts of Harbor, Authelia and
+ * Temporal.
+ */
+export const findFixedUsername: Rule = (consumer, context) => {
+  const { changesUsername, passwordKeys, usernameKeys, accounts } = context
+  if (!changesUsername) return undefined
+  const { variables, files, fixedFiles } = consumer.uses
+  const lacksUsername = (keys: readonly string[]) =>
+    takesAny(keys, passwordKeys) && !takesAny(keys, usernameKeys)
+  const isWholePod = lacksUsername(allKeys(consumer.uses))
+  const hasUsernameFile = takesAny([...files, ...fixedFiles], usernameKeys)
+  // One container may lack the username although another has it. A mounted username could reach any container.
+  const isOneContainer = !hasUsernameFile && variables.some(lacksUsername)
+  if (!isWholePod && !isOneContainer) return findLiteralUsername(consumer, context)
+
+  // A plaintext value may be an API key, which needs no username.
+  const needsUsername = accounts.every(({ format, isUnknown }) => !isUnknown && format !== 'plaintext')
+  const who = isWholePod ? kubectlName(consumer) : `a container of ${kubectlName(consumer)}`
+  return {
+    reason: 'FixedUsername',
+    blocks: isWholePod && needsUsername,
+    message: `${who} takes the password from the Secret but not the username, so after a rotation it tries one account with the other's password`,
+    remedy: adviseOnUsername(consumer, context),
+  }
+}
+
+/**
+ * Finds a consumer that has an account's username as the literal value of a variable, as in Bitnami's charts, which mount
+ * the whole Secret. The value may match by chance, so this only warns.
+ */
+const findLiteralUsername: Rule = (consumer, context) => {
+  const variable = findUsernameVariable(consumer, context)
+  if (!variable || !takesAny(allKeys(consumer.uses), context.passwordKeys)) return undefined
+  return {
+    reason: 'FixedUsername',
+    blocks: false,
+    message: `${kubectlName(consumer)} has the fixed username ${variable.username} in the variable ${variable.name}, so after a rotation it may try one account with the other's password`,
+    remedy: adviseOnUsername(consumer, context),
+  }
+}
+
+/**
+ * Finds the templates in `spec.secret.data` that combine `{password}` with a literal username. The check of the consumers
+ * misses these if a pod takes every key, with `envFrom` or a whole volume.
+ */
+export function findFixedTemplates({
+  changesUsername,
+  spec,
+  accounts,
+  usernameKeys,
+}: Context): readonly Obstacle[] {
+  if (!changesUsername) return []
+  return Object.entries(spec.secret?.data ?? {}).flatMap(([key, text]) => {
+    const words = text.split(/[^-.\w]/)
+    const named = accounts.find(({ username }) => username !== '' && words.includes(username))
+    if (!named || !text.includes('{password}') || usernameKeys.has(key)) return []
+    const message = `spec.secret.data[${JSON.stringify(key)}] has the fixed username ${named.username}, but the accounts alternate`
+    return { reason: 'FixedUsername', blocks: false, message, remedy: 'use {username} in its place' } as const
+  })
+}
 
 /** Matches variable names such as DB_USER, PGUSER or WORDPRESS_DATABASE_USER, but not ADMIN_USER. */
 const DATABASE_USER_VARIABLE = /(DB|DATABASE|SQL|PG|POSTGRES).*USER/i
@@ -12,7 +76,7 @@ const DATABASE_USER_VARIABLE = /(DB|DATABASE|SQL|PG|POSTGRES).*USER/i
  * Finds the variable whose literal value is an account's username, or that username without its `-a` suffix, as in the
  * AccountSet's entry. The database often has the same name, so in the second case the variable's name must suggest a user.
  */
-export function findUsernameVariable({ literals = [] }: Consumer, { accounts }: RotationSetup) {
+function findUsernameVariable({ literals = [] }: Consumer, { accounts }: RotationSetup) {
   const isUsername = (text: string) => accounts.some(({ username }) => username === text)
   const found =
     literals.find(([, value]) => isUsername(value)) ??
@@ -38,7 +102,7 @@ const KEEP_ONE_ACCOUNT =
   "use one account in spec.credentials.names, and remove the account that the application does not use. In an AccountSet, set users: 1, and add the -a or -b of the account that stays to the entry's name and username. New connections then fail during each rotation until the pods are replaced"
 
 /** Words the remedies that apply: `dualPassword`, taking the username from the Secret, or going back to one account. */
-export function adviseOnUsername(consumer: Consumer, setup: RotationSetup): string {
+function adviseOnUsername(consumer: Consumer, setup: RotationSetup): string {
   const { accounts } = setup
   const useSecret = adviseOnTemplate(consumer, setup) ?? adviseOnVariable(consumer, setup)
   if (allowsDualPassword(accounts))

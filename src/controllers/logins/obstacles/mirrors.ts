@@ -1,5 +1,6 @@
 /** Recognizes the annotations and labels that show that another tool copies a Secret to other namespaces. */
 import { textAt } from '../../../core/json.ts'
+import type { Obstacle } from './obstacle.ts'
 import type { RotationSetup } from './setup.ts'
 
 /** An annotation or label that shows that a tool copies the Secret. */
@@ -41,11 +42,25 @@ const MARKS: readonly Mark[] = [
   { tool: 'Kyverno', key: 'generate.kyverno.io/clone-source', isLabel: true, value: SELECTOR },
 ]
 
+/** Finds out whether another tool copies the Secret. The Login controller sees only the workloads that read the original. */
+export function findMirror(setup: RotationSetup): Obstacle | undefined {
+  const mark = findMirrorMark(setup)
+  if (!mark) return undefined
+  const field = mark.isLabel ? 'label' : 'annotation'
+  return {
+    reason: 'MirroredSecret',
+    blocks: true,
+    allowsRequest: true,
+    message: `Secret ${setup.secretName} has ${mark.tool}'s ${field} ${mark.key}, and a rotation does not restart the pods that read a copy, so it can lock them out`,
+    remedy: `give each namespace its own accounts and Login, then stop copying the Secret and remove that ${field}`,
+  }
+}
+
 /**
  * Returns the first mark that is in effect. A value in `spec.secret` overrides the one on the Secret, because the
  * controller is about to write it there.
  */
-export function findMirrorMark({ spec, secretMetadata }: RotationSetup): Mark | undefined {
+function findMirrorMark({ spec, secretMetadata }: RotationSetup): Mark | undefined {
   const lookUp = (field: 'annotations' | 'labels', key: string) =>
     (textAt(spec.secret, field, key) ?? textAt(secretMetadata, field, key))?.trim()
   return MARKS.find(({ key, isLabel, value, requires }) => {

@@ -3,7 +3,7 @@ import { fullName } from '../../../k8s/crds/login.ts'
 import { type LoginAccount, listedAccounts } from '../accounts.ts'
 import type { ObservedState } from '../plan/step.ts'
 import { lastDelivery } from '../secret/record.ts'
-import type { Obstacle } from './obstacles.ts'
+import type { Obstacle } from './obstacle.ts'
 
 /**
  * Finds access that the active user has and the next one lacks. The opposite does not block, because the application works

@@ -14,7 +14,7 @@ import {
   type LoginAccount,
   toPasswordRef,
 } from '../accounts.ts'
-import type { Obstacle } from '../obstacles/obstacles.ts'
+import type { Obstacle } from '../obstacles/obstacle.ts'
 import { findLostAccess } from '../obstacles/operator-reports.ts'
 import { describeBlock, findLoginObstacles } from '../obstacles/review.ts'
 import { hasNewRequest } from '../schedule.ts'

@@ -2,7 +2,8 @@
 
 import { describe, expect, test } from 'vitest'
 import { toConsumers } from '../../../../src/controllers/logins/consumers/consumers.ts'
-import { findObstacles, OBSTACLE_REASONS } from '../../../../src/controllers/logins/obstacles/obstacles.ts'
+import { OBSTACLE_REASONS } from '../../../../src/controllers/logins/obstacles/obstacle.ts'
+import { findObstacles } from '../../../../src/controllers/logins/obstacles/obstacles.ts'
 import type { RotationSetup } from '../../../../src/controllers/logins/obstacles/setup.ts'
 import { toSentence } from '../../../../src/core/finding.ts'
 import { SERVERS } from '../../../../src/databases/index.ts'
