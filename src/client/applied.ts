@@ -11,10 +11,10 @@ export const findApplied = ({ status }: WithConditions): Condition | undefined =
   status.conditions?.find(({ type }) => type === 'Applied')
 
 /** Finds what blocks a stored revocation. Without a wait, a response has the condition only in that case. */
-export const findObstacle = (issued: WithConditions): Condition | undefined =>
+export const findBlocker = (issued: WithConditions): Condition | undefined =>
   issued.status.applied === undefined ? findApplied(issued) : undefined
 
-/** Whether nothing will apply the revocation. Any other obstacle only delays it. */
+/** Whether nothing will apply the revocation. Any other blocker only delays it. */
 export const lacksAccountSet = (applied: Condition | undefined): boolean =>
   applied?.reason === 'AccountSetMissing'
 

@@ -149,8 +149,8 @@ function judgeFound(who: string, found: Status, stored: Stored): EngineVerdict {
   const ofUser = withUnlistedReplicas(judgeStatus(who, found, stored), found, stored)
   const report = { ...ofUser.report, ...findLastingFacts(found, stored) }
   const verdict = withClientHost({ ...ofUser, report }, found, stored)
-  const obstacle = verdict.status === 'False' && findObstacle(found, stored)
-  return obstacle ? { ...verdict, obstacle: `${qualify(stored)} ${obstacle}` } : verdict
+  const blocker = verdict.status === 'False' && findBlocker(found, stored)
+  return blocker ? { ...verdict, blocker: `${qualify(stored)} ${blocker}` } : verdict
 }
 
 const qualify = ({ namespace, accountSet }: Stored): string => `AccountSet ${namespace}/${accountSet}`
@@ -161,7 +161,7 @@ function judgeUnread(stored: Stored, { reason }: Failure): EngineVerdict {
   const advice = "Check the Credential's condition Applied later"
   return {
     ...pending(`AccountSet ${stored.accountSet}`, `may have applied the change, but ${cause}. ${advice}`),
-    obstacle: `${qualify(stored)} was not checked, because ${cause}. ${advice}`,
+    blocker: `${qualify(stored)} was not checked, because ${cause}. ${advice}`,
   }
 }
 
@@ -171,10 +171,10 @@ function judgeUnread(stored: Stored, { reason }: Failure): EngineVerdict {
  */
 function judgeAbsent(stored: Stored, isCertain: boolean): EngineVerdict {
   const state = isCertain ? 'does not exist' : 'does not exist or cannot be read'
-  const obstacle = `${qualify(stored)} ${state}. Without it, nothing will apply the change: create it again, or lock the user in the database yourself and then delete its account Secret`
-  if (isCertain && stored.isRevoked) return { ...cannotWork(obstacle), reason: 'AccountSetMissing', obstacle }
+  const blocker = `${qualify(stored)} ${state}. Without it, nothing will apply the change: create it again, or lock the user in the database yourself and then delete its account Secret`
+  if (isCertain && stored.isRevoked) return { ...cannotWork(blocker), reason: 'AccountSetMissing', blocker }
   const consequence = 'so nothing applies the password: run "mintonce doctor"'
-  return { ...pending(`AccountSet ${stored.accountSet}`, `${state}, ${consequence}`), obstacle }
+  return { ...pending(`AccountSet ${stored.accountSet}`, `${state}, ${consequence}`), blocker }
 }
 
 type Status = ReturnType<typeof readAccountSet>
@@ -278,7 +278,7 @@ function withClientHost(
  * Returns why the operator may not apply a change soon. A report about an earlier value counts too, because the
  * operator has not seen a value that was just written.
  */
-function findObstacle(found: Status, stored: Stored): Sentence {
+function findBlocker(found: Status, stored: Stored): Sentence {
   if (found.outage) return `cannot apply changes now: ${found.outage}`
   const user = findUser(found, stored)
   const name = `the user ${JSON.stringify(stored.username)}`
@@ -288,11 +288,11 @@ function findObstacle(found: Status, stored: Stored): Sentence {
   const rows = user.hasStalePassword ? [team] : [user, team]
   const failed = rows.find((row) => row?.state === 'Failed')
   if (failed) return `reports a failure for ${name}: ${failed.message}`
-  return findReplicaObstacle(user, found)
+  return findReplicaBlocker(user, found)
 }
 
 /** Finds a replica that the operator cannot reach, or that has yet to receive an earlier revocation of the user. */
-function findReplicaObstacle(user: User, { replicas }: Status): Sentence {
+function findReplicaBlocker(user: User, { replicas }: Status): Sentence {
   if (user.uncheckedReplicas.length > 0) return `reports: ${describeUnchecked(user.uncheckedReplicas)}`
   return (
     replicas.unreachable !== '' &&

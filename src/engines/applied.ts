@@ -27,7 +27,7 @@ export interface Applied extends Pick<EngineVerdict, 'status' | 'message'> {
 export type Checked<T> = Omit<T, 'applied'> & {
   readonly applied: Applied
   readonly isFinal: boolean
-  readonly obstacle?: string | undefined
+  readonly blocker?: string | undefined
   readonly report?: DatabaseReport | undefined
 }
 
@@ -133,7 +133,7 @@ export function createEngines(options: SharedReadOptions & Pick<Deps, 'metrics'>
           reason,
           message,
           isFinal = false,
-          obstacle,
+          blocker,
           report,
         } = await judge(stored, objects(stored.namespace))
         measure(stored, engine, status)
@@ -141,7 +141,7 @@ export function createEngines(options: SharedReadOptions & Pick<Deps, 'metrics'>
           ...account,
           applied: { type: 'Applied', status, reason, message },
           isFinal,
-          obstacle,
+          blocker,
           report,
         }
       })

@@ -198,7 +198,7 @@ export interface EngineVerdict {
   /** Set if waiting cannot help. Most operators' failures are not final, because they may be about an earlier value. */
   readonly isFinal?: true
   /** Why the operator is not going to apply the value soon, and what to do. */
-  readonly obstacle?: string
+  readonly blocker?: string
   readonly report?: DatabaseReport
 }
 

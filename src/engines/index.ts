@@ -87,8 +87,8 @@ export async function judge(
   if (worst === undefined)
     return unknown('NotReported', 'no operator that reports passwords reads this Secret')
   if (worst.status === 'True' && stored.doubt) return unknown('NotReported', stored.doubt)
-  const { message, obstacle } = worst
-  return { ...worst, message: tidy(message), ...(obstacle && { obstacle: tidy(obstacle) }) }
+  const { message, blocker } = worst
+  return { ...worst, message: tidy(message), ...(blocker && { blocker: tidy(blocker) }) }
 }
 
 const unreadable = ({ reason }: Failure): EngineVerdict =>
@@ -122,7 +122,7 @@ export const findWatcher = ({ metadata }: Secret) =>
  * Returns why the operator that watches the Secret cannot use this format, and what to do. It would take a hash of any
  * format but its own for the password itself.
  */
-export function formatObstacle(secret: Secret, format: Format) {
+export function findFormatMismatch(secret: Secret, format: Format) {
   const watcher = findWatcher(secret)
   if (!watcher || format.name === watcher.format || format.storesPlaintext) return undefined
   return {

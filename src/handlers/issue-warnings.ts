@@ -68,20 +68,20 @@ export async function warnOfSlotsInUse(
  * Returns the condition and the warnings after a wait. For a revocation, they name what keeps the password or a session
  * alive.
  */
-export function explainWait(operation: IssueOptions['operation'], { applied, obstacle, report }: WaitResult) {
+export function explainWait(operation: IssueOptions['operation'], { applied, blocker, report }: WaitResult) {
   if (operation !== 'Revoke') return { applied }
   const isApplied = applied.status === 'True'
   const warnings: Notice[] = []
   if (isApplied && report?.keepsSessions) warnings.push({ reason: 'SessionsKept', message: SESSIONS_STAY })
   if (isApplied && report?.hasUnlistedReplicas)
     warnings.push({ reason: 'UnlistedReplicas', message: UNLISTED_REPLICAS })
-  return { applied: { ...applied, message: obstacle ?? applied.message }, warnings }
+  return { applied: { ...applied, message: blocker ?? applied.message }, warnings }
 }
 
 export interface RevokeCheck {
   readonly warnings: readonly Warning[]
   /** The condition Applied, only if something keeps the AccountSet from applying the revocation. */
-  readonly obstacle?: Applied
+  readonly blocker?: Applied
   readonly report?: DatabaseReport | undefined
 }
 
@@ -91,7 +91,7 @@ const CURRENT_MS = 1
 /**
  * Checks whether the AccountSet can apply a revocation. It reads after the write, so it never delays the revocation
  * itself. Other operators are not checked: most of them do not report, and their failures may be about an earlier
- * value. Concurrent revocations share the read, but an obstacle is confirmed with a consistent one.
+ * value. Concurrent revocations share the read, but a blocker is confirmed with a consistent one.
  */
 export async function checkRevoke(
   engines: Pick<Engines, 'check'>,
@@ -107,16 +107,16 @@ export async function checkRevoke(
   const { signal, clear } = timeLimit(CHECK_MS, deadline)
   const check = async () => {
     const [first] = await engines.check([credential], maxAgeMs)
-    return first?.obstacle && maxAgeMs > 0 ? (await engines.check([credential]))[0] : first
+    return first?.blocker && maxAgeMs > 0 ? (await engines.check([credential]))[0] : first
   }
   const checked = await Promise.race([check(), whenAborted(signal)])
     .catch(() => undefined)
     .finally(clear)
-  if (!checked) return { warnings: [describeObstacle(unread)] }
-  const { applied, obstacle, report } = checked
+  if (!checked) return { warnings: [describeBlocker(unread)] }
+  const { applied, blocker, report } = checked
   return {
-    warnings: obstacle ? [{ reason: 'NotApplied', message: describeObstacle(obstacle) }] : [],
-    ...(obstacle && { obstacle: { ...applied, message: obstacle } }),
+    warnings: blocker ? [{ reason: 'NotApplied', message: describeBlocker(blocker) }] : [],
+    ...(blocker && { blocker: { ...applied, message: blocker } }),
     report,
   }
 }
@@ -146,9 +146,9 @@ export async function checkLostMembers(
   clear()
   const isLost = mayHaveLostMembers || (members?.ok && members.value < reportedMembers)
   return isLost
-    ? { warnings: [{ reason: 'NotApplied', message: LOST_MEMBER.message }], obstacle: LOST_MEMBER }
+    ? { warnings: [{ reason: 'NotApplied', message: LOST_MEMBER.message }], blocker: LOST_MEMBER }
     : { warnings: [] }
 }
 
-const describeObstacle = (obstacle: string): string =>
-  `the revocation is stored, but the password may still work: ${obstacle}`
+const describeBlocker = (blocker: string): string =>
+  `the revocation is stored, but the password may still work: ${blocker}`

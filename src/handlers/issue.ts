@@ -99,7 +99,7 @@ const issueHandler =
     if (dryRun) return answer()
     if (hadNothingToRevoke) {
       const check = await checkLostMembers(services, secret, c.get('writeSignal'))
-      return answer(waitMs ? { applied: check.obstacle ?? NOTHING_TO_APPLY } : check)
+      return answer(waitMs ? { applied: check.blocker ?? NOTHING_TO_APPLY } : check)
     }
     if (noEffect) return answer({ applied: notReferenced(noEffect) })
     if (!waitMs && operation === 'Revoke')
@@ -223,7 +223,7 @@ function respond(
   findings: Findings = {},
 ): Response {
   const { operation, target, request, account } = admitted
-  const { applied, obstacle, report } = findings
+  const { applied, blocker, report } = findings
   const { username, password, id, issuedAt, expiresAt, secret } = issued
   const stored = readPerson(secret)
   const isApplied = applied?.status === 'True'
@@ -259,7 +259,7 @@ function respond(
       }),
       ...(applied && { applied: isApplied, conditions: [applied] }),
       // This omits `applied: false`, which would stop `mintonce rotate --leaked` before it requests a new password.
-      ...(obstacle && { conditions: [obstacle] }),
+      ...(blocker && { conditions: [blocker] }),
       ...(warnings.length > 0 && { warnings }),
       ...(notices.length > 0 && { notices }),
     },

@@ -2,7 +2,7 @@
  * Turns the result of a wait into the exit code and the messages of `kubectl mint` and `kubectl revoke`. They succeed
  * only if the outcome holds, or if nobody could have found out. A command's cleanup has its own rules.
  */
-import { findObstacle } from '../client/applied.ts'
+import { findBlocker } from '../client/applied.ts'
 import type { Issued } from '../client/client.ts'
 import { SESSIONS_STAY } from '../core/kept-sessions.ts'
 import { UNLISTED_REPLICAS } from '../core/unchecked-replicas.ts'
@@ -21,8 +21,8 @@ export const MAY_STILL_WORK = `The old password and its sessions may still work.
  */
 export function withKnownDoubts(waited: Waited, issued: Issued): Waited {
   if (!waited.isUnobservable) return waited
-  const obstacle = findObstacle(issued)
-  if (obstacle) return notYet(obstacle.message)
+  const blocker = findBlocker(issued)
+  if (blocker) return notYet(blocker.message)
   const [survivors] = explainSurvivors(issued.status)
   return survivors ? { code: EXIT.notReported, but: `${waited.but}, and ${survivors}` } : waited
 }

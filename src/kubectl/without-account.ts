@@ -1,5 +1,5 @@
 /** Judges `kubectl revoke TEAM` by a caller who has no account in the team, so that nothing was revoked. */
-import { findObstacle } from '../client/applied.ts'
+import { findBlocker } from '../client/applied.ts'
 import type { Credential, Issued } from '../client/client.ts'
 import type { Calls } from './calls.ts'
 import type { Issue } from './command-line.ts'
@@ -16,11 +16,11 @@ export async function judgeWithoutAccount(
   calls: Calls,
 ): Promise<Exit> {
   const others = await checkOthersInTeam(command, issued, calls)
-  const obstacle = findObstacle(issued)
-  if (others.code !== EXIT.done || !obstacle) return others
+  const blocker = findBlocker(issued)
+  if (others.code !== EXIT.done || !blocker) return others
   return command.waitMs
-    ? { code: EXIT.notApplied, lines: [`error: ${obstacle.message}`, ASK_DOCTOR] }
-    : { code: EXIT.done, lines: [`warning: ${obstacle.message}`] }
+    ? { code: EXIT.notApplied, lines: [`error: ${blocker.message}`, ASK_DOCTOR] }
+    : { code: EXIT.done, lines: [`warning: ${blocker.message}`] }
 }
 
 /** Fails if another member's password may work. A caller who may not list Credentials is a member, and meant their own. */

@@ -15,12 +15,12 @@ import type { AccountSetManifest } from './account-set-manifest.ts'
 import { FEW, type Input } from './input.ts'
 
 export function warnOfAdminRotation(set: AccountSetManifest, input: Input): readonly Maybe<Finding>[] {
-  const obstacle = findObstacle(set, input)
+  const problem = findProblem(set, input)
   const ofCronJobs = input.adminRotations(set.name, set.namespace, FEW).map(({ cronJob, hasFailed }) => {
-    if (obstacle)
+    if (problem)
       return withReason(
         'AdminRotationBlocked',
-        prefix(`CronJob ${quote(cronJob)} cannot rotate its admin password, because`, obstacle),
+        prefix(`CronJob ${quote(cronJob)} cannot rotate its admin password, because`, problem),
       )
     return (
       hasFailed &&
@@ -51,7 +51,7 @@ function warnOfUnfinishedRotation(
 }
 
 /** Explains why `rotate-admin` cannot rotate the admin password. */
-function findObstacle(set: AccountSetManifest, input: Input): Maybe<Remark> {
+function findProblem(set: AccountSetManifest, input: Input): Maybe<Remark> {
   const { adminAuth, adminSecret } = set.spec.server
   if (adminAuth === 'token') return remark('adminAuth is token', 'remove the CronJob')
 

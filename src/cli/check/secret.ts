@@ -8,7 +8,7 @@ import { readMaxTtl } from '../../credentials/secret/expiry-time.ts'
 import { readTls } from '../../credentials/secret/tls.ts'
 import { teamCredential } from '../../credentials/team/names.ts'
 import { readTeam } from '../../credentials/team/secrets.ts'
-import { formatObstacle, rejectedByEngine } from '../../engines/index.ts'
+import { findFormatMismatch, rejectedByEngine } from '../../engines/index.ts'
 import type { Secret } from '../../k8s/objects.ts'
 import { findTargets } from '../../k8s/secret-writers.ts'
 import { distinct } from '../shared/manifests/sentences.ts'
@@ -44,7 +44,7 @@ export function checkSecret(object: Json, input: Input, draft = asFinished(objec
 
   const { username, format, key } = declared.value
   const isComparable = knowsStorage(draft)
-  const obstacle = isComparable && formatObstacle(secret, format)
+  const mismatch = isComparable && findFormatMismatch(secret, format)
   const undoing = findUndoing(draft.known, secret, key)
   const problem =
     (isComparable &&
@@ -55,7 +55,7 @@ export function checkSecret(object: Json, input: Input, draft = asFinished(objec
         'it is immutable',
         'remove "immutable", so that the mint service can update it',
       )) ||
-    (obstacle && finding('WrongFormat', obstacle.why, obstacle.advice)) ||
+    (mismatch && finding('WrongFormat', mismatch.why, mismatch.advice)) ||
     (undoing &&
       finding(
         'PasswordInManifest',

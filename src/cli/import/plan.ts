@@ -141,19 +141,19 @@ export const titlesOf = ({ clients }: Pick<ClientGroup, 'clients'>): readonly st
   distinct(clients.map(({ workload }) => titleOf(workload)))
 
 /** What keeps one workload from getting a new user. */
-export interface ClientObstacle {
+export interface ClientProblem {
   readonly title: string
   /** Why it cannot get a new user, as a clause. */
   readonly reason: string
-  /** The edit that removes the obstacle, as an imperative clause. */
+  /** The edit that removes the problem, as an imperative clause. */
   readonly edit: string
 }
 
 /**
- * Returns an obstacle for each client that cannot take the username from a Secret. A client that must be moved manually
+ * Returns a problem for each client that cannot take the username from a Secret. A client that must be moved manually
  * does not count, because the person who moves it can change the username too.
  */
-export const findFixedUsernames = ({ clients }: ClientGroup): readonly ClientObstacle[] =>
+export const findFixedUsernames = ({ clients }: ClientGroup): readonly ClientProblem[] =>
   clients
     .filter(({ changes }) => changes.fixedUsername !== undefined && changes.manual.length === 0)
     .map(({ workload, changes }) => ({
@@ -163,11 +163,11 @@ export const findFixedUsernames = ({ clients }: ClientGroup): readonly ClientObs
     }))
 
 /**
- * Describes the edits that remove the obstacles, as sentences without the last period. It lists every edit, so that the
- * next run finds no further obstacle.
+ * Describes the edits that remove the problems, as sentences without the last period. It lists every edit, so that the
+ * next run finds no further problem.
  */
-export function describeEdits(obstacles: readonly ClientObstacle[]): string {
-  const edits = [...Map.groupBy(obstacles, ({ title }) => title)].map(
+export function describeEdits(problems: readonly ClientProblem[]): string {
+  const edits = [...Map.groupBy(problems, ({ title }) => title)].map(
     ([title, own]) => `In ${title}, ${own.map(({ edit }) => edit).join(', and ')}.`,
   )
   return `${edits.join(' ')} Then import again`

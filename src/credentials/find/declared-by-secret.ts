@@ -5,7 +5,7 @@ import { ACCOUNT_LABEL } from '../../core/labels.ts'
 import { fail, ok, type Result } from '../../core/result.ts'
 import { cutBytes } from '../../core/text.ts'
 import { usernameProblem } from '../../definitions/rules.ts'
-import { engineWarnings, formatObstacle, rejectedByEngine } from '../../engines/index.ts'
+import { engineWarnings, findFormatMismatch, rejectedByEngine } from '../../engines/index.ts'
 import { HASH_WOULD_LOG_IN } from '../../engines/traefik.ts'
 import type { Format } from '../../formats/format.ts'
 import { formats } from '../../formats/index.ts'
@@ -49,9 +49,9 @@ export function declaredBySecret(
     const message = toSentence(rejection)
     return fail({ reason: 'account_invalid', name, causes: [{ reason: 'FieldValueInvalid', message }] })
   }
-  const obstacle = formatObstacle(secret, format)
+  const mismatch = findFormatMismatch(secret, format)
   const account = accountInPlace(secret, declared.value)
-  return ok(obstacle ? { ...account, existing: { is: 'foreign', secret, ...obstacle } } : account)
+  return ok(mismatch ? { ...account, existing: { is: 'foreign', secret, ...mismatch } } : account)
 }
 
 /** An account whose Secret is managed externally. A write changes only the value and the record. */

@@ -9,7 +9,7 @@ import { textAt } from '../../core/json.ts'
 import { ACCOUNT_LABEL, ACCOUNT_SET_LABEL, TEAM_LABEL } from '../../core/labels.ts'
 import type { Applied } from '../../engines/applied.ts'
 import type { DatabaseReport, Stored } from '../../engines/engine.ts'
-import { formatObstacle } from '../../engines/index.ts'
+import { findFormatMismatch } from '../../engines/index.ts'
 import type { StoredSecret } from '../../k8s/objects.ts'
 import { readDeclaration } from '../find/declared-by-secret.ts'
 import { credentialNamedBy, credentialOfSecret, toAccountName } from '../naming.ts'
@@ -269,8 +269,8 @@ interface Identity {
 function identifySelfDeclared(secret: StoredSecret, record: AccountRecord | undefined): Identity | undefined {
   const declared = readDeclaration(secret)
   if (!declared.ok && !record) return undefined
-  const obstacle = declared.ok && formatObstacle(secret, declared.value.format)
-  const why = declared.ok ? obstacle && `${obstacle.why}: ${obstacle.advice}` : declared.failure.join('; ')
+  const mismatch = declared.ok && findFormatMismatch(secret, declared.value.format)
+  const why = declared.ok ? mismatch && `${mismatch.why}: ${mismatch.advice}` : declared.failure.join('; ')
   return {
     user: (declared.ok ? declared.value : lastWrite(secret, record))?.username ?? '',
     isSelfDeclared: true,

@@ -18,7 +18,7 @@ interface Options extends Pick<Deps, 'now'>, Partial<Pick<Deps, 'metrics'>> {
 }
 
 /** The last report of the engine. */
-export type WaitResult = Pick<Checked<object>, 'applied' | 'obstacle' | 'report'>
+export type WaitResult = Pick<Checked<object>, 'applied' | 'blocker' | 'report'>
 
 /**
  * Waits until the engine has applied a write, and returns its last report. Never rejects, because the password must
@@ -110,9 +110,9 @@ export function createWait({ kube, engines, now, metrics, maxWaits, canShareWatc
   async function check(stored: Stored | undefined, maxAgeMs: number) {
     const [checked] = await engines.check(stored ? [{ stored }] : [], maxAgeMs)
     if (!checked) return { applied: SUPERSEDED, isOver: true }
-    const { applied, obstacle, report, isFinal } = checked
+    const { applied, blocker, report, isFinal } = checked
     if (report?.expiredAt) return { applied: EXPIRED, isOver: true }
-    return { applied, obstacle, report, isOver: isFinal || !isUnsettled(applied) }
+    return { applied, blocker, report, isOver: isFinal || !isUnsettled(applied) }
   }
 
   async function* conditions(written: Written, caller: Caller): AsyncGenerator<WaitResult> {

@@ -1,6 +1,6 @@
 /**
  * Builds one message with everything that an existing database needs before the admin user can prepare it. The operator
- * meets these obstacles one at a time, but each round of SQL may need a ticket for a DBA. The queries read only shared
+ * meets these problems one at a time, but each round of SQL may need a ticket for a DBA. The queries read only shared
  * catalogs, so they also work while the admin user may not connect to the database.
  */
 import { databasesOf } from '../access.ts'

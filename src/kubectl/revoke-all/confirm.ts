@@ -4,8 +4,8 @@ import { findApplied, lacksAccountSet } from '../../client/applied.ts'
 import type { Condition, Credential } from '../../client/client.ts'
 import { shortList } from '../../core/lists.ts'
 import { sleep } from '../../core/time-limit.ts'
+import { describeBlocker } from '../blocker.ts'
 import { EXIT, type Exit, type ExitCode, WORTH_RETRYING } from '../exit-codes.ts'
-import { describeObstacle } from '../obstacle.ts'
 import { adviseOnPoolers } from '../open-sessions.ts'
 import { explainSurvivors, judgeSurvivors, judgeUnconfirmed, MAY_STILL_WORK } from '../outcome.ts'
 import { isApplied, isUnapplied, judgeApplied, type Waited } from '../wait.ts'
@@ -20,35 +20,35 @@ export interface Verdict extends Pick<Counts, 'doubtful' | 'hasWarned'> {
   readonly exits: readonly ExitCode[]
 }
 
-/** Prints one line for each distinct obstacle, because it usually blocks every account of an AccountSet. */
-export function reportObstacles(obstacles: Iterable<[string, Condition]>, { say }: Context): void {
-  for (const blocked of Map.groupBy(obstacles, ([, { message }]) => message).values()) {
-    const [, obstacle] = blocked[0] as [string, Condition]
-    say(describeObstacle(shortList(blocked.map(([name]) => name).sort()), obstacle))
+/** Prints one line for each distinct blocker, because it usually blocks every account of an AccountSet. */
+export function reportBlockers(blockers: Iterable<[string, Condition]>, { say }: Context): void {
+  for (const blocked of Map.groupBy(blockers, ([, { message }]) => message).values()) {
+    const [, blocker] = blocked[0] as [string, Condition]
+    say(describeBlocker(shortList(blocked.map(([name]) => name).sort()), blocker))
   }
 }
 
 /**
- * Reports the obstacles and returns the verdict without waiting, based on the responses and the list that preceded
+ * Reports the blockers and returns the verdict without waiting, based on the responses and the list that preceded
  * them. `earlier` has the unfinished revocations of other runs.
  */
 export function judgeWithoutWait(
-  { revoked, obstacles }: Progress,
+  { revoked, blockers }: Progress,
   earlier: readonly Credential[],
   context: Context,
 ): Verdict {
   const { search, say } = context
   // A second run must not pass merely because the first one has stored the revocation.
   const orphaned = search.dryRun ? [] : earlier.filter((each) => lacksAccountSet(findApplied(each)))
-  const all = new Map(obstacles)
+  const all = new Map(blockers)
   for (const each of earlier) {
     if (orphaned.includes(each)) all.set(fullName(each), findApplied(each) as Condition)
     else if (!isApplied(each)) say(warnOfUnconfirmed(each))
     else for (const why of findSurvivors(each)) say(`warning: ${fullName(each)}: ${why}`)
   }
-  reportObstacles(all, context)
+  reportBlockers(all, context)
   // An engine that was behind before the revocation has not applied the revocation either.
-  const doubtful = [...revoked].filter(([name, before]) => obstacles.has(name) || isUnapplied(before))
+  const doubtful = [...revoked].filter(([name, before]) => blockers.has(name) || isUnapplied(before))
   return {
     exits: [...all.values()].some(lacksAccountSet) ? [EXIT.notApplied] : [],
     doubtful: search.dryRun ? 0 : doubtful.length,
@@ -128,10 +128,10 @@ function giveUp(name: string, { revoked, repeated, failed }: Progress, { search 
   failed.set(name, { code: EXIT.notApplied, lines: explainNewPasswords(search) })
 }
 
-/** Reports what happened to each user and its sessions. The summary covers the repeated revocations that had no obstacle. */
+/** Reports what happened to each user and its sessions. The summary covers the repeated revocations that had no blocker. */
 function reportResults(
   results: ReadonlyMap<string, Waited>,
-  { progress: { revoked, repeated, obstacles }, earlier }: Waiting,
+  { progress: { revoked, repeated, blockers }, earlier }: Waiting,
   { search, say }: Context,
 ): Verdict {
   const exits: ExitCode[] = []
@@ -142,7 +142,7 @@ function reportResults(
     for (const line of doubt?.lines ?? []) say(line)
     if (doubt && doubt.code !== EXIT.done) exits.push(doubt.code)
     if (doubt) hasWarned = true
-    else if (!repeated.has(name) || obstacles.has(name))
+    else if (!repeated.has(name) || blockers.has(name))
       say(`${name}: ${waited.report ?? 'the engine has applied the revocation'}.`)
   }
   const repeats = earlier.filter((each) => repeated.has(fullName(each)))

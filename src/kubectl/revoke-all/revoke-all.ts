@@ -12,7 +12,7 @@ import { WHAT_NEXT } from '../output.ts'
 import { isApplied, isUnapplied } from '../wait.ts'
 import { blockPerson } from './block.ts'
 import { needsRepeat, orderForComparison, passwordStateOf } from './choose.ts'
-import { awaitEngines, findSurvivors, firstLineOf, judgeWithoutWait, reportObstacles } from './confirm.ts'
+import { awaitEngines, findSurvivors, firstLineOf, judgeWithoutWait, reportBlockers } from './confirm.ts'
 import { type Context, createContext, LIST_TIMEOUT_MS } from './context.ts'
 import { checkLostMembers } from './lost-members.ts'
 import {
@@ -106,7 +106,7 @@ async function revokeAndConfirm(first: readonly Credential[], context: Context) 
   const { search, say } = context
   const { subject, dryRun, waitMs } = search
   const progress = createProgress(first, search)
-  const { revoked, repeated, failed, obstacles } = progress
+  const { revoked, repeated, failed, blockers } = progress
   const isWaiting = waitMs && !dryRun
   let hasDoubts = false
 
@@ -115,10 +115,10 @@ async function revokeAndConfirm(first: readonly Credential[], context: Context) 
     const doubts = [...warnOfDoubts(search, listed), ...warnOfSessions(search, latest)]
     hasDoubts ||= doubts.length > 0
     for (const line of [...doubts, ...(dryRun ? [] : adviceAfter(progress, context))]) say(line)
-    // The reader may be able to remove an obstacle during the wait. A missing AccountSet ends the wait at once.
+    // The reader may be able to remove a blocker during the wait. A missing AccountSet ends the wait at once.
     if (isWaiting)
-      reportObstacles(
-        [...obstacles].filter(([, each]) => !lacksAccountSet(each)),
+      reportBlockers(
+        [...blockers].filter(([, each]) => !lacksAccountSet(each)),
         context,
       )
   }
@@ -154,7 +154,7 @@ function adviceAfter(progress: Progress, { search, hasServerWarned }: Context): 
   // After a wait, each engine's own report takes the place of these lines.
   if (!search.waitMs) {
     const isInDoubt =
-      hasServerWarned() || progress.failed.size + progress.obstacles.size > 0 || revoked.some(isUnapplied)
+      hasServerWarned() || progress.failed.size + progress.blockers.size > 0 || revoked.some(isUnapplied)
     if (revoked.length > 0 && !isInDoubt) advice.push(WHAT_NEXT.revoke)
     advice.push(...adviseOnPoolers(revoked.map(({ status }) => status)))
   }

@@ -1,6 +1,6 @@
 /** Revokes the passwords that a list shows, and retries the failures that may be transient. */
 
-import { findObstacle } from '../../client/applied.ts'
+import { findBlocker } from '../../client/applied.ts'
 import type { Condition, Credential, Issued } from '../../client/client.ts'
 import { forEachLimited } from '../../core/concurrency.ts'
 import { sleep } from '../../core/time-limit.ts'
@@ -27,7 +27,7 @@ export interface Progress {
   /** Accounts that were revoked before this run, and still have to be revoked again. */
   readonly toRepeat: Set<string>
   /** What keeps an AccountSet from applying a revocation of this run. */
-  readonly obstacles: Map<string, Condition>
+  readonly blockers: Map<string, Condition>
   /** The responses for the accounts that their AccountSet no longer lists. */
   readonly removed: Map<string, Issued['status']>
 }
@@ -39,7 +39,7 @@ export function createProgress(listed: readonly Credential[], { subject, waitMs,
     repeated: new Set(),
     failed: new Map(),
     toRepeat: new Set(repeats.map(fullName)),
-    obstacles: new Map(),
+    blockers: new Map(),
     removed: new Map(),
   }
 }
@@ -74,7 +74,7 @@ const mayBeTransient = ({ code }: Exit): boolean => WORTH_RETRYING.includes(code
 async function revokeListed(
   listed: readonly Credential[],
   atOnce: number,
-  { revoked, repeated, failed, toRepeat, obstacles, removed }: Progress,
+  { revoked, repeated, failed, toRepeat, blockers, removed }: Progress,
   { search, revoke, report }: Context,
 ): Promise<void> {
   await forEachLimited(listed, atOnce, async (credential) => {
@@ -87,12 +87,12 @@ async function revokeListed(
     if (isSettled || !(passwordState === 'live' || isRepeat)) return
     revoked.delete(name)
     repeated.delete(name)
-    obstacles.delete(name)
+    blockers.delete(name)
     const answer = await revoke(credential)
     if (!answer.ok) return void failed.set(name, answer)
     toRepeat.delete(name)
-    const obstacle = findObstacle(answer.value)
-    if (obstacle) obstacles.set(name, obstacle)
+    const blocker = findBlocker(answer.value)
+    if (blocker) blockers.set(name, blocker)
     if (answer.value.status.isRemoved) removed.set(name, answer.value.status)
     if (isRepeat) return void repeated.add(name)
     revoked.set(name, credential)

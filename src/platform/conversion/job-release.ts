@@ -22,7 +22,7 @@ import { dropStaleMark, isMarked, isSuspendedElsewhere, resume } from './rotate/
 import type { ReleaseReport } from './run.ts'
 import { isTransient, type JobServices, MAX_ATTEMPTS } from './services.ts'
 import { quoteName, type Skip, skip, skipRelease } from './skip-causes.ts'
-import { type ChartTrust, findObstacle, hasSwitched, notSwitched } from './switched.ts'
+import { type ChartTrust, findReasonToSkip, hasSwitched, notSwitched } from './switched.ts'
 
 /** A recorded release, and what the job remembers about it from one poll to the next. */
 export interface Task extends ReleaseName {
@@ -168,9 +168,9 @@ async function clearAndRotate(
   if (!legacy.ok) return legacy
   const admins = await readAdmins(services, target)
   if (!admins.ok) return admins
-  const obstacle = await findObstacle(services, target, [...legacy.value, ...admins.value.secrets])
-  if (!obstacle.ok) return obstacle
-  if (obstacle.value !== undefined) return ok(withSkip(converted, obstacle.value))
+  const skip = await findReasonToSkip(services, target, [...legacy.value, ...admins.value.secrets])
+  if (!skip.ok) return skip
+  if (skip.value !== undefined) return ok(withSkip(converted, skip.value))
 
   const passwords = await clearValues(services, target)
   if (!passwords.ok) return passwords

@@ -46,7 +46,7 @@ export interface ChartTrust {
 }
 
 /** Returns a skip if the release is on a new chart version, but its plaintext passwords must stay for now. */
-export async function findObstacle(
+export async function findReasonToSkip(
   services: ConvertServices,
   target: ConvertedTarget & ChartTrust,
   secrets: readonly StoredSecret[],

@@ -104,7 +104,7 @@ export function IssueDialog({ request, live, onAnswer, onClose }: DialogProps) {
 }
 
 /**
- * Whether a warning adds anything. The dialog already says whose password it revokes, and its status shows an obstacle
+ * Whether a warning adds anything. The dialog already says whose password it revokes, and its status shows a blocker
  * for as long as that lasts.
  */
 function isWorthShowing(warning: string, issued: Issued): boolean {

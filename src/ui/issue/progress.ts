@@ -2,7 +2,7 @@
 
 import {
   findApplied,
-  findObstacle,
+  findBlocker,
   isAppliedByRemoval,
   isSuperseded,
   judgeCondition,
@@ -43,8 +43,8 @@ export function describeProgress(
   if (failure?.code === 404 && !current && isAppliedByRemoval(issued)) return describeApplied(verb, issued)
   if (!current) return unconfirmed('Stored, but the account can no longer be read')
   const isOldRead = current.metadata.resourceVersion === shown.metadata.resourceVersion
-  const obstacle = findObstacle({ status: issued })
-  if (isOldRead) return obstacle ? { ...STILL_WORKS, detail: obstacle.message } : WAITING
+  const blocker = findBlocker({ status: issued })
+  if (isOldRead) return blocker ? { ...STILL_WORKS, detail: blocker.message } : WAITING
   return describeNewRead(change, current)
 }
 
@@ -63,7 +63,7 @@ function describeNewRead({ verb, issued }: Change, current: Credential): Progres
   if (verdict === 'applied') return { ...describeApplied(verb, current.status), detail }
   if (verdict === 'unreported')
     return { ...unconfirmed('Stored, but the engine does not report its status'), detail }
-  if (findObstacle({ status: issued }) || lacksAccountSet(applied)) return { ...STILL_WORKS, detail }
+  if (findBlocker({ status: issued }) || lacksAccountSet(applied)) return { ...STILL_WORKS, detail }
   // The failure of another operator may be about the previous password. It is shown for as long as it lasts.
   const hasFailed = verdict === 'failed' || (applied?.status === 'False' && applied.reason !== 'Pending')
   return { ...(hasFailed ? ineffective('Not applied') : WAITING), detail }

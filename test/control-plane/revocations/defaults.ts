@@ -1,12 +1,12 @@
-/** The cases that the table of ways and obstacles cannot express: other callers, other accounts, and minting. */
+/** The cases that the table of ways and blockers cannot express: other callers, other accounts, and minting. */
 import { join } from 'node:path'
 import { test } from 'vitest'
 import { DIRECT_GROUP } from '../../../src/kubectl/server/options.ts'
 import { GROUP } from '../../support/control-plane/aggregated.ts'
 import { installPostgresql } from '../../support/databases/postgresql.ts'
 import { decode } from '../../support/kube.ts'
+import { NEITHER, statusShows } from './blockers.ts'
 import type { Cluster } from './cluster.ts'
-import { NEITHER, statusShows } from './obstacles.ts'
 import { type Site, type SiteOptions, startSite } from './site.ts'
 import { deleteSecret, deliver, findCredential, HELPER, mint, run } from './ways.ts'
 

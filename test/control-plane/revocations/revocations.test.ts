@@ -1,13 +1,13 @@
 /**
- * Crosses every way to revoke with every obstacle, and compares each report with a real login and an open session. The
+ * Crosses every way to revoke with every blocker, and compares each report with a real login and an open session. The
  * API server, PostgreSQL, the controllers and the commands are real.
  */
 import { afterAll, beforeAll, describe, test } from 'vitest'
 import { IS_USUAL_RUN } from '../../sizes.ts'
 import type { Anything } from '../../support/kube.ts'
+import { BLOCKERS, type Blocker, NEITHER } from './blockers.ts'
 import { type AtEnd, type Cluster, startCluster } from './cluster.ts'
 import { testDefaults } from './defaults.ts'
-import { NEITHER, OBSTACLES, type Obstacle } from './obstacles.ts'
 import { startSite } from './site.ts'
 import { entriesFor, WAYS, type Way } from './ways.ts'
 
@@ -29,17 +29,17 @@ afterAll(async () => {
 
 let lastTurn: Promise<unknown> = Promise.resolve()
 
-/** Runs work that needs the CPU one at a time. The obstacles overlap only while they wait. */
+/** Runs work that needs the CPU one at a time. The blockers overlap only while they wait. */
 function inTurn<T>(work: () => Promise<T>): Promise<T> {
   const turn = lastTurn.then(work)
   lastTurn = turn.catch(() => undefined)
   return turn
 }
 
-/** Gives each way a password with an open session, and then puts the obstacle in place. */
-async function prepare(obstacle: Obstacle, atEnd: AtEnd) {
-  const namespace = obstacle.name.toLowerCase().replaceAll(' ', '-')
-  const site = await startSite(cluster, { ...obstacle, namespace, entries: entriesFor(namespace) }, atEnd)
+/** Gives each way a password with an open session, and then puts the blocker in place. */
+async function prepare(blocker: Blocker, atEnd: AtEnd) {
+  const namespace = blocker.name.toLowerCase().replaceAll(' ', '-')
+  const site = await startSite(cluster, { ...blocker, namespace, entries: entriesFor(namespace) }, atEnd)
   const cells = await Promise.all(
     WAYS.map(async (way) => {
       const prepared = await way.prepare(site)
@@ -47,24 +47,24 @@ async function prepare(obstacle: Obstacle, atEnd: AtEnd) {
     }),
   )
   const holders = cells.map(({ holder }) => holder)
-  return { site, cells, remove: await obstacle.arrange(site, holders) }
+  return { site, cells, remove: await blocker.arrange(site, holders) }
 }
 
 /** What the messages of a way must warn of. A way that does not wait can report only what is known beforehand. */
-function warningsOf({ waits }: Way, { knows }: Obstacle) {
+function warningsOf({ waits }: Way, { knows }: Blocker) {
   return {
     ofPassword: knows === 'missing' || knows === 'delayed' || (waits && knows === 'nothing'),
     ofSessions: waits && knows === 'keepsSessions',
   }
 }
 
-test.concurrent.for(OBSTACLES.filter(({ isSample }) => isSample || !IS_USUAL_RUN))(
+test.concurrent.for(BLOCKERS.filter(({ isSample }) => isSample || !IS_USUAL_RUN))(
   'with $name, every way to revoke reports the truth, and the revocation finishes afterward',
   { timeout: 900_000 },
-  async (obstacle, { expect, onTestFinished }) => {
-    const { knows, cause, survivors } = obstacle
+  async (blocker, { expect, onTestFinished }) => {
+    const { knows, cause, survivors } = blocker
     const { site, cells, remove } = await inTurn(() =>
-      prepare(obstacle, (stop) => onTestFinished(async () => void (await stop()))),
+      prepare(blocker, (stop) => onTestFinished(async () => void (await stop()))),
     )
     const completes = knows === 'applied' || knows === 'keepsSessions' || knows === 'unlisted'
     const readCredential = async (name: string): Promise<Anything> =>
@@ -82,7 +82,7 @@ test.concurrent.for(OBSTACLES.filter(({ isSample }) => isSample || !IS_USUAL_RUN
       }
       expect
         .soft({ result, ...reported }, about)
-        .toEqual({ result: way.results[knows], ...warningsOf(way, obstacle) })
+        .toEqual({ result: way.results[knows], ...warningsOf(way, blocker) })
       // Only a Credential names the cause.
       if (cause && credential) expect.soft(messages, about).toMatch(cause)
       if (knows === 'unlisted' && typeof result === 'number' && result !== 0)

@@ -1,4 +1,4 @@
-/** One namespace with its own PostgreSQL server, AccountSet and operator, so that an obstacle affects nothing else. */
+/** One namespace with its own PostgreSQL server, AccountSet and operator, so that a blocker affects nothing else. */
 import { setsIn } from '../../support/control-plane/account-set-place.ts'
 import { API_VERSION } from '../../support/control-plane/logins-place.ts'
 import { openPartition } from '../../support/databases/partition.ts'

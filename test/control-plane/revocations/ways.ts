@@ -13,7 +13,7 @@ import { eventually } from '../../support/eventually.ts'
 import { type Anything, decode } from '../../support/kube.ts'
 import { command } from '../../support/processes/command.ts'
 import { ROOT } from '../../support/root.ts'
-import type { Knowledge } from './obstacles.ts'
+import type { Knowledge } from './blockers.ts'
 import type { Site } from './site.ts'
 
 interface Report {
@@ -29,7 +29,7 @@ interface Prepared {
   readonly credential: string | undefined
   /** `waitSeconds` is only for the ways that are not run with their defaults. */
   readonly revoke: (waitSeconds: number) => Promise<Report>
-  /** Checks what else must happen once the obstacle is gone. */
+  /** Checks what else must happen once the blocker is gone. */
   readonly expectRecovery?: () => Promise<void>
 }
 

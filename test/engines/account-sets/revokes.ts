@@ -7,7 +7,7 @@ import { startProxy } from './proxy.ts'
 
 export function testRevokes(kit: Kit): void {
   testSessions(kit)
-  testObstacles(kit)
+  testBlockers(kit)
 }
 
 function testSessions({ account, isPostgresql, engine }: Kit): void {
@@ -68,7 +68,7 @@ function testSessions({ account, isPostgresql, engine }: Kit): void {
   })
 }
 
-function testObstacles({ account, isPostgresql, open, server }: Kit): void {
+function testBlockers({ account, isPostgresql, open, server }: Kit): void {
   test('a login that stalls halfway cannot finish after the revocation', async () => {
     const user = account()
     const password = await user.live()

@@ -11,7 +11,7 @@ import {
 } from '../../support/databases/statement-proxy.ts'
 import { eventually } from '../../support/eventually.ts'
 import { type Account, createKit, isAlive, type Kit, OWNER } from '../account-sets/kit.ts'
-import { OBSTACLES, type Obstacle } from './obstacles.ts'
+import { FAULTS, type Fault } from './faults.ts'
 import { SERVERS, startSmallPooler } from './servers.ts'
 
 /** The round trips until the other users have their last write. Waiting for one user first would add about 45. */
@@ -87,7 +87,7 @@ async function expectNoMutex({ asAdmin, isPostgresql }: Kit, users: readonly Acc
   expect(await asAdmin(held), 'the mutexes that are still held').toEqual([])
 }
 
-async function playObstacle(kit: Kit, { port, replica }: Route, { create, result }: Obstacle): Promise<void> {
+async function playFault(kit: Kit, { port, replica }: Route, { create, result }: Fault): Promise<void> {
   const proxy = await startStatementProxy({ engine: kit.engine, port })
   onTestFinished(proxy.stop)
   const replicas = replica ? [{ host: kit.server().endpoint.host, port: replica.port }] : []
@@ -127,10 +127,10 @@ async function playObstacle(kit: Kit, { port, replica }: Route, { create, result
 }
 
 function testRoute(kit: Kit, findRoute: () => Promise<Route>): void {
-  const obstacles = OBSTACLES.filter(({ engines }) => engines?.includes(kit.engine) ?? true)
-  test.each(obstacles.map((obstacle) => [obstacle.name, obstacle] as const))(
+  const faults = FAULTS.filter(({ engines }) => engines?.includes(kit.engine) ?? true)
+  test.each(faults.map((fault) => [fault.name, fault] as const))(
     'a user %s does not hold up the others',
-    async (_, obstacle) => playObstacle(kit, await findRoute(), obstacle),
+    async (_, fault) => playFault(kit, await findRoute(), fault),
   )
 
   test('two operators apply the same batch at once, in opposite orders', async () => {

@@ -23,7 +23,7 @@ export interface ApiProxy {
   readonly stop: () => Promise<void>
 }
 
-interface Obstacle {
+interface Fault {
   readonly fits: Fits
   readonly pass: () => Promise<unknown>
 }
@@ -31,15 +31,15 @@ interface Obstacle {
 /** Starts one in front of the server that `fetch` reaches. */
 export async function startApiProxy(fetch: Fetch): Promise<ApiProxy> {
   const calls: string[] = []
-  const obstacles = new Set<Obstacle>()
-  const meet = (obstacle: Obstacle) => {
-    obstacles.add(obstacle)
-    return () => obstacles.delete(obstacle)
+  const faults = new Set<Fault>()
+  const meet = (fault: Fault) => {
+    faults.add(fault)
+    return () => faults.delete(fault)
   }
   const pass: Fetch = async (request) => {
     const call = `${request.method} ${new URL(request.url).pathname}`
     calls.push(call)
-    for (const obstacle of [...obstacles]) if (obstacle.fits(call)) await obstacle.pass()
+    for (const fault of [...faults]) if (fault.fits(call)) await fault.pass()
     return fetch(request)
   }
   const server = createServer(getRequestListener(pass, { overrideGlobalObjects: false }))

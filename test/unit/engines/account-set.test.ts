@@ -89,7 +89,7 @@ test('the password of a deleted Secret is shown while the server is unreachable'
   expect(status.password).toMatchObject({ origin: 'NotIssued', setElsewhere: true })
 })
 
-test('a stale password shows the newer one and its sessions, and is no obstacle to the next request', async () => {
+test('a stale password shows the newer one and its sessions, and does not block the next request', async () => {
   const stale = { state: 'Failed', hasStalePassword: true, hasOtherPassword: true, sessions: SESSIONS }
   expect((await viewOf(ISSUED, reporting(stale))).status).toMatchObject({
     password: { setElsewhere: true },
@@ -98,7 +98,7 @@ test('a stale password shows the newer one and its sessions, and is no obstacle 
   const { stored } = readCredential(ISSUED) as StoredCredential
   const list = async () => reporting({ ...stale, secretVersion: '6' })
   const verdict = await judge(stored, { list, configMap: async () => undefined, failures: [] })
-  expect([verdict.reason, verdict.obstacle]).toEqual(['Pending', undefined])
+  expect([verdict.reason, verdict.blocker]).toEqual(['Pending', undefined])
 })
 
 test('an address with a password in it is reported, but never shown', async () => {
@@ -220,8 +220,8 @@ test.for<[string, readonly Anything[], RegExp | undefined, string?]>([
 ])('reports what blocks a change, with %s', async ([, sets, expected, team]) => {
   const { stored } = readCredential(ISSUED) as StoredCredential
   const objects = { list: async () => sets, configMap: async () => undefined, failures: [] }
-  const { obstacle } = await judge({ ...stored, team }, objects)
-  expect(obstacle).toEqual(expected && expect.stringMatching(expected))
+  const { blocker } = await judge({ ...stored, team }, objects)
+  expect(blocker).toEqual(expected && expect.stringMatching(expected))
 })
 
 /** Judges the Secret `orders.web.account`, with some of its properties changed. */
@@ -307,7 +307,7 @@ test('a read that fails is not blamed on the AccountSet', async () => {
   const failures = [{ reason: 'kube_unreachable', call: 'list', why: 'no answer', sent: true }] as const
   const verdict = await judge(stored, { list: async () => [], configMap: async () => undefined, failures })
   expect(verdict).toMatchObject({ status: 'False', reason: 'Pending' })
-  for (const text of [verdict.message, verdict.obstacle]) {
+  for (const text of [verdict.message, verdict.blocker]) {
     expect(text).toContain('could not read its status from the Kubernetes API (kube_unreachable)')
     expect(text).not.toContain('does not exist')
   }

@@ -118,7 +118,7 @@ test('concurrent revocations without a wait share one list of their AccountSet',
   expect(calls().filter((each) => each.endsWith('accountsets'))).toEqual(['list cached accountsets'])
 })
 
-test('a later revocation reads the AccountSet again, and confirms an obstacle with a consistent list', async () => {
+test('a later revocation reads the AccountSet again, and confirms a blocker with a consistent list', async () => {
   const { admin, calls, reset, post } = await start()
   await post('orders.web', 'revoke')
   await admin.remove(`${SETS}/orders`)

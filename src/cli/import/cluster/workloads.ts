@@ -51,11 +51,11 @@ export interface Template {
   readonly podLabels: Readonly<Record<string, string>>
   readonly manager: Manager | undefined
   /** Why a patch cannot change it, as a clause. */
-  readonly patchObstacle?: string | undefined
+  readonly patchProblem?: string | undefined
   /** Why a changed template does not replace its pods, as a clause. */
-  readonly rolloutObstacle?: string | undefined
+  readonly rolloutProblem?: string | undefined
   /** Why a rotation does not replace its pods, as a clause. */
-  readonly restartObstacle?: string | undefined
+  readonly restartProblem?: string | undefined
   /** The name of the Argo Rollout that runs its pods. */
   readonly argoRollout?: string | undefined
   /** For an Argo Rollout: the object that holds its pod template. */
@@ -92,7 +92,7 @@ export const titleOf = (workload: WorkloadName): string => `${workload.namespace
 export function toTemplate(kind: string, object: Manifest): Template {
   const { metadata = {} } = object
   const template = findTemplate(kind, object) as k8s.V1PodTemplateSpec | undefined
-  const rolloutObstacle = findRolloutObstacle(kind, object)
+  const rolloutProblem = findRolloutProblem(kind, object)
   return {
     kind,
     namespace: metadata.namespace ?? '',
@@ -101,9 +101,9 @@ export function toTemplate(kind: string, object: Manifest): Template {
     spec: template?.spec ?? { containers: [] },
     podLabels: template?.metadata?.labels ?? {},
     manager: findManager(metadata),
-    patchObstacle: findPatchObstacle(kind, object),
-    rolloutObstacle,
-    restartObstacle: rolloutObstacle,
+    patchProblem: findPatchProblem(kind, object),
+    rolloutProblem,
+    restartProblem: rolloutProblem,
     isRollingOut: isRollingOut(kind, object),
     ...(kind === 'Rollout' && describeArgoRollout(object)),
   }
@@ -115,17 +115,17 @@ function describeArgoRollout({ metadata = {}, spec = {} }: Manifest): Partial<Te
   return {
     argoRollout: name,
     workloadRef: workloadRef && { kind: workloadRef.kind ?? '', namespace, name: workloadRef.name ?? '' },
-    restartObstacle: replicas === 1 ? `the Argo Rollout ${name} has only one replica` : undefined,
+    restartProblem: replicas === 1 ? `the Argo Rollout ${name} has only one replica` : undefined,
   }
 }
 
-function findPatchObstacle(kind: string, object: Manifest): string | undefined {
+function findPatchProblem(kind: string, object: Manifest): string | undefined {
   const owner = findOwner(object)
   if (owner) return `the ${owner.kind} ${owner.name} controls it`
   return findKind(kind)?.import === 'patch' ? undefined : `import cannot patch a ${kind}`
 }
 
-function findRolloutObstacle(kind: string, { spec }: Manifest): string | undefined {
+function findRolloutProblem(kind: string, { spec }: Manifest): string | undefined {
   if (kind === 'Rollout') return 'it is an Argo Rollout'
   if (spec?.paused) return 'its rollout is paused'
   if (spec?.updateStrategy?.type === 'OnDelete') return 'its update strategy is OnDelete'
@@ -199,13 +199,13 @@ export function assignPods(
     if (owner || pod.isFinished) continue
 
     const [kind = '', name = ''] = controller.split('/')
-    const obstacle = pod.controller ? `a ${kind} controls its pods` : 'it is a pod without a controller'
+    const problem = pod.controller ? `a ${kind} controls its pods` : 'it is a pod without a controller'
     const template = { kind, namespace, name, spec, podLabels: labels, manager: undefined }
     byTitle.set(titleOf(template), {
       ...template,
-      patchObstacle: obstacle,
-      rolloutObstacle: obstacle,
-      restartObstacle: obstacle,
+      patchProblem: problem,
+      rolloutProblem: problem,
+      restartProblem: problem,
       pods: [pod],
       pastAddresses: [],
     })
@@ -224,14 +224,14 @@ function resolveWorkloadRefs(templates: readonly TemplateWithPods[]): readonly T
       byTitle.set(titleOf(rollout), { ...rollout, spec: rollout.pods[0]?.spec ?? rollout.spec })
       continue
     }
-    const obstacle = `the Argo Rollout ${rollout.name} uses its pod template`
+    const problem = `the Argo Rollout ${rollout.name} uses its pod template`
     const hasOwnPods = source.pods.some(({ controller }) => controller === resourceOf(source))
     byTitle.delete(titleOf(rollout))
     byTitle.set(titleOf(source), {
       ...source,
       argoRollout: rollout.name,
-      rolloutObstacle: obstacle,
-      restartObstacle: hasOwnPods ? obstacle : rollout.restartObstacle,
+      rolloutProblem: problem,
+      restartProblem: hasOwnPods ? problem : rollout.restartProblem,
       isRollingOut: Boolean(source.isRollingOut || rollout.isRollingOut),
       pods: [...source.pods, ...rollout.pods],
       pastAddresses: [...(source.pastAddresses ?? []), ...(rollout.pastAddresses ?? [])],

@@ -10,7 +10,7 @@ export function findManualReasons(
   { workload, changes }: Client,
 ): readonly string[] {
   const fixedUsername = changesUsername(strategy) ? changes.fixedUsername : undefined
-  return [workload.patchObstacle, ...changes.manual, fixedUsername].filter((reason) => reason !== undefined)
+  return [workload.patchProblem, ...changes.manual, fixedUsername].filter((reason) => reason !== undefined)
 }
 
 /**

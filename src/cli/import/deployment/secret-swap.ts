@@ -55,8 +55,8 @@ export function planSecretSwap(
   if (!application || applications.length > 1) return 'its workloads need more than one Login'
   const titles = new Set(templates.map(titleOf))
   const clients = application.clients.filter(({ workload }) => titles.has(titleOf(workload)))
-  const obstacle = clients.map((client) => findClientObstacle(application, client)).find(Boolean)
-  if (obstacle) return obstacle
+  const problem = clients.map((client) => findClientProblem(application, client)).find(Boolean)
+  if (problem) return problem
 
   const uses = clients.flatMap((client) => listUses(application, client))
   const secrets = distinct(uses.flatMap(({ input, template }) => (template && input.source?.name) || []))
@@ -111,7 +111,7 @@ const isOneOf = (secrets: readonly string[], { kind, name }: ObjectRef): boolean
 const describeUse = ({ input, client }: Use): string =>
   `${describeInput(input)} of ${titleOf(client.workload)}`
 
-function findClientObstacle(application: DeployedApplication, client: Client): string | undefined {
+function findClientProblem(application: DeployedApplication, client: Client): string | undefined {
   const title = titleOf(client.workload)
   if (findManualReasons(application, client).length > 0) return `${title} must be moved manually`
   const [missing] = findMissingOverrides(client)

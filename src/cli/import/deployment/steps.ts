@@ -19,7 +19,7 @@ import { findManualReasons } from './secret-keys.ts'
 
 export function toDeploymentSteps(proposal: Proposal): readonly ImportStep[] {
   const { deployments, applications } = proposal
-  const stuck = deployments.flatMap(({ workloads }) => workloads).filter((each) => each.rolloutObstacle)
+  const stuck = deployments.flatMap(({ workloads }) => workloads).filter((each) => each.rolloutProblem)
   const movedByValues = new Set(
     deployments.flatMap((each) => (each.by === 'helm' && each.values ? each.workloads : [])),
   )
@@ -34,10 +34,10 @@ export function toDeploymentSteps(proposal: Proposal): readonly ImportStep[] {
 const describeManualRollout = (workload: Workload): string =>
   workload.argoRollout
     ? `The change starts an update of the Argo Rollout ${workload.namespace}/${workload.argoRollout}. Promote it, and wait until its old pods are gone.`
-    : `Replace the pods of ${titleOf(workload)} manually, because ${workload.rolloutObstacle}.`
+    : `Replace the pods of ${titleOf(workload)} manually, because ${workload.rolloutProblem}.`
 
-const rollsOut = ({ kind, isHook, rolloutObstacle }: Workload): boolean =>
-  !isHook && !findKind(kind)?.isBatch && !rolloutObstacle
+const rollsOut = ({ kind, isHook, rolloutProblem }: Workload): boolean =>
+  !isHook && !findKind(kind)?.isBatch && !rolloutProblem
 
 const rollout = (proposal: Proposal, workload: Workload, ...words: readonly string[]): string =>
   commandsFor(proposal).kubectl('-n', workload.namespace, 'rollout', ...words, resourceOf(workload))

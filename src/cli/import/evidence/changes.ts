@@ -43,7 +43,7 @@ export interface Changes {
   readonly namedSecrets?: readonly SecretSetting[]
   /** Why it cannot take the username from a Secret, as a clause. */
   readonly fixedUsername: string | undefined
-  /** The edit that removes this obstacle, as an imperative clause. Undefined if no specific one is known. */
+  /** The edit that removes this problem, as an imperative clause. Undefined if no specific one is known. */
   readonly usernameEdit?: string | undefined
 }
 
@@ -74,7 +74,7 @@ export function findChanges(
     (container) => findUsernameChanges(container, byHolder.get(container) ?? [], username),
   )
   const isSeen = usernames.some(({ hasUsername }) => hasUsername)
-  const fixed = usernames.find(({ obstacle }) => obstacle)
+  const fixed = usernames.find(({ problem }) => problem)
   const namedSecrets = findSecretSettings(copies, username, containers)
   return {
     namedSecrets,
@@ -82,7 +82,7 @@ export function findChanges(
     ofUsername: usernames.flatMap(({ redirections }) => redirections),
     manual: distinct(manual),
     hasOtherUses: shared.length > 0,
-    fixedUsername: fixed?.obstacle ?? (isSeen ? findSettingObstacle(namedSecrets) : NO_USERNAME),
+    fixedUsername: fixed?.problem ?? (isSeen ? findSettingProblem(namedSecrets) : NO_USERNAME),
     usernameEdit: fixed?.edit,
   }
 }
@@ -110,10 +110,10 @@ function findSecretSettings(
 }
 
 /**
- * Describes an obstacle if the settings name a Secret for the password, but none for the username. The pods that the
+ * Describes a problem if the settings name a Secret for the password, but none for the username. The pods that the
  * application creates would then get the new password and keep the old username.
  */
-function findSettingObstacle(settings: readonly SecretSetting[]): string | undefined {
+function findSettingProblem(settings: readonly SecretSetting[]): string | undefined {
   const templates = settings.flatMap(({ keys }) => Object.values(keys))
   const [first] = settings
   return first && !templates.some((template) => template.includes('{username}'))
@@ -172,13 +172,13 @@ function redirect(
 interface UsernameChanges {
   readonly redirections: readonly Redirection[]
   readonly hasUsername: boolean
-  readonly obstacle?: string | undefined
+  readonly problem?: string | undefined
   readonly edit?: string | undefined
 }
 
 /**
- * Finds the redirections of the username in one container, and any obstacle to them. A password and a username that
- * change at different times would lock the client out, so any doubt is an obstacle. `copies` is empty for a container
+ * Finds the redirections of the username in one container, and what prevents them. A password and a username that
+ * change at different times would lock the client out, so any doubt prevents them. `copies` is empty for a container
  * that may get the password from another container.
  */
 function findUsernameChanges(
@@ -213,7 +213,7 @@ function findUsernameChanges(
     needsUsername && sources.length === 0 && !separate.every((copy) => isIncluded(copy, copies))
 
   const [fixed] = [...(written ? [written] : []), ...unexplained.map(({ input }) => input)]
-  const obstacles = [
+  const problems = [
     ...(fixed ? [`${describeInput(fixed)} of the container ${container.name} has the username`] : []),
     ...shared,
     ...redirections.filter((each) => typeof each === 'string'),
@@ -222,7 +222,7 @@ function findUsernameChanges(
   return {
     redirections: redirections.filter((each) => typeof each !== 'string'),
     hasUsername,
-    obstacle: obstacles[0],
+    problem: problems[0],
     edit:
       written && runsLibpqTool(written.literal)
         ? `remove the username from the command${hasPgUser ? '' : ` and set PGUSER=${username}`}`

@@ -74,20 +74,24 @@ export async function retire(user: UserState, context: RetireContext): Promise<r
 }
 
 /**
- * Polls until `findObstacle` returns undefined, and throws at the deadline. `findObstacle` returns what is still
+ * Polls until `findOutstanding` returns undefined, and throws at the deadline. `findOutstanding` returns what is still
  * missing.
  */
 async function waitUntil(
   goal: string,
   { services, deadline }: RetireContext,
-  findObstacle: () => Promise<string | undefined>,
+  findOutstanding: () => Promise<string | undefined>,
 ) {
-  for (let obstacle = await findObstacle(); obstacle !== undefined; obstacle = await findObstacle()) {
+  for (
+    let outstanding = await findOutstanding();
+    outstanding !== undefined;
+    outstanding = await findOutstanding()
+  ) {
     if (services.now() >= deadline)
       throw new ImportError(
-        `timed out while waiting until ${goal}. ${capitalize(obstacle)}. Run this command again to keep waiting`,
+        `timed out while waiting until ${goal}. ${capitalize(outstanding)}. Run this command again to keep waiting`,
       )
-    services.progress(`Waiting until ${goal}: ${obstacle}`)
+    services.progress(`Waiting until ${goal}: ${outstanding}`)
     await services.sleep(POLL_MS)
   }
 }

@@ -20,11 +20,11 @@ interface Situation {
 }
 
 /** Why the recipe must not be used, as a clause. */
-export function findRecipeObstacle(recipe: Recipe, situation: Situation): string | undefined {
-  return findValuesObstacle(recipe, situation.release) ?? findGap(recipe, situation)
+export function findRecipeProblem(recipe: Recipe, situation: Situation): string | undefined {
+  return findValuesProblem(recipe, situation.release) ?? findGap(recipe, situation)
 }
 
-function findValuesObstacle(recipe: Recipe, release: FullRelease): string | undefined {
+function findValuesProblem(recipe: Recipe, release: FullRelease): string | undefined {
   const { bundledIf = {}, requiresEmpty = [], credentials } = recipe
   if (Object.entries(bundledIf).some(([path, value]) => effectiveValue(release, path) === value))
     return 'the release runs its own database server'

@@ -66,7 +66,7 @@ export function parseRendered(
     annotations.push(...Object.entries(metadata.annotations))
     const template = { ...toTemplate(kind, object as Manifest), ...origin, namespace: ownNamespace }
     // Helm creates these anew, so a patch of a Job or a pod takes effect too.
-    templates.push(isCreatedAnew(origin) ? { ...template, patchObstacle: undefined } : template)
+    templates.push(isCreatedAnew(origin) ? { ...template, patchProblem: undefined } : template)
   }
   return {
     templates,

@@ -17,12 +17,12 @@ export function toSecretValues(release: FullRelease, swap: SecretSwap, lookup: L
   const paths: Leaf['path'][] = []
   for (const secret of swap.secrets) {
     const naming = effectiveLeaves(release).filter((leaf) => mentions(leaf, secret))
-    const obstacle =
-      findValueObstacle(naming, secret) ??
+    const problem =
+      findValueProblem(naming, secret) ??
       findOtherMention(objects, secret, swap) ??
       findDerivedName(release, objects, secret, naming) ??
-      findTemplateObstacle(release, objects, secret, lookup)
-    if (obstacle) return obstacle
+      findTemplateProblem(release, objects, secret, lookup)
+    if (problem) return problem
     paths.push(...naming.map(({ path }) => path))
   }
   return toValues(paths, swap.login)
@@ -41,7 +41,7 @@ export const findSecretValues = (release: FullRelease, secret: string): readonly
     .filter((leaf) => isSecretValue(leaf, secret))
     .map(({ path }) => formatPath(path))
 
-function findValueObstacle(naming: readonly Leaf[], secret: string): string | undefined {
+function findValueProblem(naming: readonly Leaf[], secret: string): string | undefined {
   if (naming.length === 0) return `no value names the Secret ${secret}`
   for (const { path, value } of naming) {
     const title = `the value ${formatPath(path)}`
@@ -133,7 +133,7 @@ function joinsValue(source: string, key: string): boolean {
   return uses.some((action) => /^[^{]|[^}]$|\bprint(?!f "%s")/.test(action))
 }
 
-function findTemplateObstacle(
+function findTemplateProblem(
   { source }: FullRelease,
   objects: readonly RenderedObject[],
   secret: string,

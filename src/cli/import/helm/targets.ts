@@ -14,7 +14,7 @@ import type { Discovery } from '../request.ts'
 import type { ImportServer } from '../server.ts'
 import { distinct } from '../wording.ts'
 import { readAppliedPatches } from './applied-patches.ts'
-import { findChart, findRecipeObstacle } from './recipes.ts'
+import { findChart, findRecipeProblem } from './recipes.ts'
 import { type FullRelease, findRelease, readRelease } from './releases.ts'
 import { toSecretValues } from './secret-values.ts'
 import { findValuesWith } from './values.ts'
@@ -54,7 +54,7 @@ function toTarget(release: FullRelease, workloads: readonly Workload[], all: rea
   const otherClients = chart?.recipe ? all.filter(({ workload }) => !workloads.includes(workload)) : []
   const reason =
     findPostRendererNeed(release) ??
-    (chart?.recipe && findRecipeObstacle(chart.recipe, { release, clients, otherClients }))
+    (chart?.recipe && findRecipeProblem(chart.recipe, { release, clients, otherClients }))
   // A hook has none of the labels that Flux puts on the release's objects.
   const [flux] = workloads.flatMap(({ manager }) => (manager?.tool === 'helm' && manager.flux) || [])
   return { release, flux, clients, indirectClients, reason, recipe: reason ? undefined : chart?.recipe }

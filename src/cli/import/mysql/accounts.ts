@@ -14,7 +14,7 @@ export interface MysqlAccount extends AccountName {
   readonly hasUsualPlugin: boolean
   readonly hasTwoPasswords: boolean
   /** Why the server cannot keep its password beside a minted one, as a predicate. */
-  readonly secondPasswordObstacle: string | undefined
+  readonly secondPasswordProblem: string | undefined
   /**
    * Whether it has SUPER, CREATE USER or SYSTEM_USER, without counting its roles. The operator never adopts such a
    * user.
@@ -101,14 +101,14 @@ export async function readAccounts(query: Query, engine: MysqlEngine): Promise<r
   const defaultRolesOf = await readRoles(QUERIES[engine].defaultRoles)
 
   return rows.map((row) => {
-    const { isLocked, hasUsualPlugin, secondPasswordObstacle, verifiers } = readAuthentication(engine, row)
+    const { isLocked, hasUsualPlugin, secondPasswordProblem, verifiers } = readAuthentication(engine, row)
     return {
       name: row.User,
       host: row.Host,
       isLocked,
       hasUsualPlugin,
       hasTwoPasswords: verifiers.length > 1,
-      secondPasswordObstacle,
+      secondPasswordProblem,
       hasAdminPrivilege: row.Super_priv === 'Y' || row.Create_user_priv === 'Y' || Boolean(row.isSystemUser),
       onAllDatabases: heldIn(row),
       roles: rolesOf(row),
@@ -157,7 +157,7 @@ function readAuthentication(engine: MysqlEngine, row: Row) {
     isLocked,
     verifiers,
     hasUsualPlugin,
-    secondPasswordObstacle: findSecondPasswordObstacle(engine, methods),
+    secondPasswordProblem: findSecondPasswordProblem(engine, methods),
   }
 }
 
@@ -166,7 +166,7 @@ function toVerifier({ plugin, stored }: Method): string | undefined {
   return plugin === 'mysql_native_password' ? stored.toString() : undefined
 }
 
-function findSecondPasswordObstacle(engine: MysqlEngine, methods: readonly Method[]): string | undefined {
+function findSecondPasswordProblem(engine: MysqlEngine, methods: readonly Method[]): string | undefined {
   const other = methods.find(({ plugin }) => plugin !== USUAL_PLUGINS[engine])
   if (other)
     return `uses the authentication plugin ${other.plugin}, with which the operator cannot add a second password`

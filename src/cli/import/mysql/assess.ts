@@ -94,7 +94,7 @@ function findAdminExclusion(
 }
 
 /** Why no application can keep the user, as a clause. */
-export function findKeepObstacle(
+export function findKeepProblem(
   catalog: Catalog,
   { users }: Findings,
   request: Request,
@@ -107,7 +107,7 @@ export function findKeepObstacle(
   if (manager) return `${manager.title} also sets the password of ${username}`
   if (elsewhere.length > 0)
     return `the operator manages only users at '%', and the server has ${listOf(elsewhere)}`
-  const problem = accounts[0]?.secondPasswordObstacle ?? findUsernameProblem(catalog.engine, username)
+  const problem = accounts[0]?.secondPasswordProblem ?? findUsernameProblem(catalog.engine, username)
   if (problem) return `${username} ${problem}`
   // The first delivery replaces one of two passwords. After an abandoned import, the marker shows which one was minted.
   const isManaged = users.some(({ name, managedBy }) => name === username && managedBy !== undefined)

@@ -19,7 +19,7 @@ import {
 import { runAll } from '../stops.ts'
 import { distinct, listOf } from '../wording.ts'
 import { toTitle } from './accounts.ts'
-import { findExclusions, findKeepObstacle, findProfileToCopy, isAdminUser } from './assess.ts'
+import { findExclusions, findKeepProblem, findProfileToCopy, isAdminUser } from './assess.ts'
 import type { Catalog } from './catalog.ts'
 import { planCopy, toPrivilegeSpec } from './copy.ts'
 import type { MysqlFindings } from './inspect.ts'
@@ -89,12 +89,12 @@ async function decideForUser(
 ): Promise<readonly Decision[]> {
   const { catalog, found, request } = context
   const choice = request.choiceFor(username)
-  const obstacle = findKeepObstacle(catalog, found, request, username)
-  if (choice === 'keep' && obstacle)
+  const problem = findKeepProblem(catalog, found, request, username)
+  if (choice === 'keep' && problem)
     throw new ImportError(
-      `the application cannot keep its user, because ${obstacle}. Use ${strategyFlag(username, 'new')}`,
+      `the application cannot keep its user, because ${problem}. Use ${strategyFlag(username, 'new')}`,
     )
-  const reason = obstacle ?? (choice === 'new' ? '--strategy asks for a new user' : undefined)
+  const reason = problem ?? (choice === 'new' ? '--strategy asks for a new user' : undefined)
   // Only one Login can deliver a user's passwords.
   const keeper = reason
     ? undefined

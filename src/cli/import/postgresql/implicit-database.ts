@@ -7,7 +7,7 @@ import type { Client } from '../evidence/clients.ts'
 import type { Copy } from '../evidence/copies.ts'
 import { runsLibpqTool } from '../evidence/text.ts'
 import { ImportError } from '../findings.ts'
-import { type ClientObstacle, describeEdits } from '../plan.ts'
+import { type ClientProblem, describeEdits } from '../plan.ts'
 import type { PostgresqlFindings } from './inspect.ts'
 
 /**
@@ -34,7 +34,7 @@ const isForLibpqTool = ({ container, input, parameter }: Copy): boolean =>
   (parameter?.name === 'PGPASSWORD' || (input.type === 'file' && input.path.includes('pgpass'))) &&
   container.inputs.some(({ literal }) => runsLibpqTool(literal))
 
-function toObstacle(client: Client): ClientObstacle {
+function toProblem(client: Client): ClientProblem {
   const title = titleOf(client.workload)
   const usesLibpq = client.copies.every(isForLibpqTool)
   return {
@@ -52,14 +52,14 @@ function toObstacle(client: Client): ClientObstacle {
 export const findImplicitDatabases = (
   clients: readonly Client[],
   found: PostgresqlFindings,
-): readonly ClientObstacle[] => clients.filter((each) => mayRelyOnUsername(each, found)).map(toObstacle)
+): readonly ClientProblem[] => clients.filter((each) => mayRelyOnUsername(each, found)).map(toProblem)
 
 /**
  * Throws if a client with a connection string that names no database may rely on its username for it. `--strategy new`
  * cannot override this, because `verify` always names the database when it logs in, and would not notice.
  */
 export function requireNamedDatabase(clients: readonly Client[], found: PostgresqlFindings): void {
-  const obstacles = findImplicitDatabases(clients.filter(hasBareString), found)
-  if (obstacles[0])
-    throw new ImportError(`nothing was written, because ${obstacles[0].reason}. ${describeEdits(obstacles)}`)
+  const problems = findImplicitDatabases(clients.filter(hasBareString), found)
+  if (problems[0])
+    throw new ImportError(`nothing was written, because ${problems[0].reason}. ${describeEdits(problems)}`)
 }

@@ -73,7 +73,7 @@ interface TableAccess {
 }
 
 /** Something that belongs to a role, and needs a person's attention. */
-export interface Obstacle {
+export interface SpecialObject {
   readonly kind: 'routine' | 'event trigger' | 'forced row security'
   readonly owner: string
   readonly name: string
@@ -98,7 +98,7 @@ export interface PostgresqlFindings extends Findings {
   /** The owners of the objects. The one with the most tables comes first. */
   readonly owners: readonly Owner[]
   readonly tableAccess: readonly TableAccess[]
-  readonly obstacles: readonly Obstacle[]
+  readonly specialObjects: readonly SpecialObject[]
   readonly publicPrivileges: readonly PublicPrivileges[]
 }
 
@@ -193,7 +193,7 @@ const TABLE_ACCESS = `
   WHERE rolcanlogin OR rolname IN (SELECT substr(setting, length('role=') + 1) FROM pg_db_role_setting, unnest(setconfig) setting)
   GROUP BY 1`
 
-const OBSTACLES = `
+const SPECIAL_OBJECTS = `
   SELECT kind, pg_get_userbyid(owner) AS owner, name FROM (${DEFINER_CODE}
     UNION ALL SELECT 'forced row security', relowner, c.oid::regclass::text FROM ${RELATIONS} AND relforcerowsecurity
   ) found ORDER BY 1, 3`
@@ -224,7 +224,7 @@ export async function inspectPostgresql(
     users: roles.filter(({ canLogIn }) => canLogIn).map((role) => toUser(role, tableAccess, relations)),
     takenNames: roles.map(({ name }) => name),
     databaseOwners: databases.map(({ owner }) => owner),
-    obstacles: insides.flatMap((each) => each.obstacles),
+    specialObjects: insides.flatMap((each) => each.specialObjects),
     publicPrivileges: insides.map((each) => each.publicPrivileges),
   }
 }
@@ -252,7 +252,7 @@ async function inspectServer(query: Query, names: readonly [string, ...string[]]
 const inspectDatabase = async (query: Query) => ({
   owners: await query<Owner>(OWNERS),
   tableAccess: await query<TableAccess>(TABLE_ACCESS),
-  obstacles: await query<Obstacle>(OBSTACLES),
+  specialObjects: await query<SpecialObject>(SPECIAL_OBJECTS),
   publicPrivileges: await findPublicPrivileges(query),
 })
 

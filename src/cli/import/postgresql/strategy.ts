@@ -81,8 +81,8 @@ async function findReasonToKeep(
   })
   if (differences.length > 0)
     return { reason: `a new user would not be equivalent: ${summarize(differences.map(({ text }) => text))}` }
-  const obstacles = [...findFixedUsernames(group), ...findImplicitDatabases(group.clients, found)]
-  return obstacles[0] && { reason: obstacles[0].reason, remedy: describeEdits(obstacles) }
+  const problems = [...findFixedUsernames(group), ...findImplicitDatabases(group.clients, found)]
+  return problems[0] && { reason: problems[0].reason, remedy: describeEdits(problems) }
 }
 
 type Judgment = Pick<Application, 'reason' | 'remedy'>
@@ -92,9 +92,9 @@ function requireKeepable(kept: Judged, all: readonly Judged[], request: Request)
   const { username, reason = '--strategy asks for that' } = kept
   // An edit that allows new users is the easiest way out.
   const edits = all.every(({ remedy }) => remedy) && all.map(({ remedy }) => remedy).join('. ')
-  const stop = (obstacle: string, action: string) =>
+  const stop = (problem: string, action: string) =>
     new ImportError(
-      `nothing was written. The application must keep the user ${username}, because ${reason}. But ${obstacle}. ${edits || action}. ${skipAdvice(username)}`,
+      `nothing was written. The application must keep the user ${username}, because ${reason}. But ${problem}. ${edits || action}. ${skipAdvice(username)}`,
     )
   if (all.length > 1) {
     const namespaces = listOf(all.map(({ namespace }) => namespace))

@@ -2,7 +2,7 @@
 import { shellWord } from '../../../core/text.ts'
 import type { Plan, Request } from '../plan.ts'
 import { listOf } from '../wording.ts'
-import type { Obstacle, PostgresqlFindings, Role } from './inspect.ts'
+import type { PostgresqlFindings, Role, SpecialObject } from './inspect.ts'
 
 /** Returns the warnings, as sentences. `users` are those that new users replace. */
 export function writeWarnings(
@@ -11,8 +11,8 @@ export function writeWarnings(
   { owners = [], handover, applications }: Pick<Plan, 'owners' | 'handover' | 'applications'>,
   users: readonly Role[],
 ): readonly string[] {
-  const namesOf = (kinds: readonly Obstacle['kind'][], owner: string) =>
-    found.obstacles
+  const namesOf = (kinds: readonly SpecialObject['kind'][], owner: string) =>
+    found.specialObjects
       .filter((each) => kinds.includes(each.kind) && each.owner === owner)
       .map(({ name }) => name)
   const [first, ...others] = owners

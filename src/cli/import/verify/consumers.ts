@@ -106,11 +106,11 @@ function findProblems(
     const message = `${title} takes the new password, but not the new username. Take both from the Secret ${application.secretName}.`
     findings.push({ id: `old-username:${title}`, message, hasOldCredentials: true })
   }
-  if (application.strategy === 'keep' && workload.restartObstacle) {
+  if (application.strategy === 'keep' && workload.restartProblem) {
     const remedy = workload.argoRollout
       ? 'Let the Rollout run all of them, with at least two replicas.'
       : 'Let a rolling update replace them.'
-    const message = `A rotation would lock out the pods of ${title}, because ${workload.restartObstacle}. ${remedy}`
+    const message = `A rotation would lock out the pods of ${title}, because ${workload.restartProblem}. ${remedy}`
     findings.push({ id: `no-restart:${title}`, message })
   }
 
@@ -129,9 +129,9 @@ function findProblems(
   return findings
 }
 
-function adviseOnOldPods({ argoRollout, rolloutObstacle }: Workload): string {
+function adviseOnOldPods({ argoRollout, rolloutProblem }: Workload): string {
   if (argoRollout) return `Promote the Argo Rollout ${argoRollout}, and wait until its update is complete.`
-  return rolloutObstacle ? `Replace them manually, because ${rolloutObstacle}.` : 'Wait for its rollout.'
+  return rolloutProblem ? `Replace them manually, because ${rolloutProblem}.` : 'Wait for its rollout.'
 }
 
 function hasOldUsername(

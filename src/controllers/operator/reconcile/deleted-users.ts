@@ -34,7 +34,7 @@ export interface Locked {
   /** The users that may still have a password or a session, including those that are meant to keep theirs. */
   readonly open: readonly OpenUser[]
   /** Why a user that must be locked is still open. */
-  readonly obstacle: string | undefined
+  readonly whyOpen: string | undefined
 }
 
 /** Whether to lock the user. One without a password has an unfinished revocation, as after an earlier attempt. */
@@ -80,7 +80,7 @@ export async function lockUsers(
   return {
     usernames: due.map(({ username }) => username).filter((username) => !stillOpen.has(username)),
     open,
-    obstacle:
+    whyOpen:
       left && `The user ${JSON.stringify(left)} is not revoked yet. ${messages.get(left) ?? ''}`.trim(),
   }
 }

@@ -133,7 +133,7 @@ async function attempt(services: DeletionServices, deletion: Deletion): Promise<
 
   const fate = await findFate(services, deletion)
   if (fate === 'deleted') await recordLocks(services, set, locked).catch(unlessDenied)
-  return WITHOUT_LOCKING[fate] ?? (locked.obstacle ? unfinished(locked.obstacle) : { outcome: 'Locked' })
+  return WITHOUT_LOCKING[fate] ?? (locked.whyOpen ? unfinished(locked.whyOpen) : { outcome: 'Locked' })
 }
 
 /** Ignores a missing permission. A namespace takes its RoleBindings with it, and an uninstallation the ServiceAccount. */

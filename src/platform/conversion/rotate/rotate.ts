@@ -160,10 +160,10 @@ async function pendingPasswords(services: JobServices, rotation: Rotation): Retu
 }
 
 /** What prevented a step, or undefined if it succeeded. */
-type Obstacle = Result<Stopped> | undefined
+type Interruption = Result<Stopped> | undefined
 
 /** Applies the pending passwords to the engine, then to the Secret, and then verifies both. */
-async function apply(services: JobServices, rotation: Rotation, pending: Pending): Promise<Obstacle> {
+async function apply(services: JobServices, rotation: Rotation, pending: Pending): Promise<Interruption> {
   for (let tries = 0; tries < MAX_CONFLICTS; tries += 1) {
     // Read again: if another run has just finished, its passwords win.
     const legacy = await readSharedSecret(services.kube, rotation)
@@ -185,7 +185,7 @@ async function changeInEngine(
   rotation: Rotation,
   pending: Pending,
   legacy: StoredSecret,
-): Promise<Obstacle> {
+): Promise<Interruption> {
   for (const { username, key, password, previous } of accountsToApply(legacy, pending)) {
     const rotator = rotatorsOf(rotation).get(username)
     if (rotator === undefined)

@@ -72,7 +72,7 @@ export function postgresql(
     users: all.filter(({ canLogIn }) => canLogIn).map(toUser),
     takenNames: all.map(({ name }) => name),
     md5Users: [],
-    ...{ sessions: [], tableAccess: [], obstacles: [], publicPrivileges: [], ...more },
+    ...{ sessions: [], tableAccess: [], specialObjects: [], publicPrivileges: [], ...more },
   }
 }
 

@@ -146,8 +146,8 @@ describe('on PostgreSQL', () => {
     ['app', false],
     ['other', true],
   ])('with the owner %s, a user with definer code gets a warning: %s', async (owner, isWarned) => {
-    const obstacles = [{ kind: 'routine', owner: 'app', name: 'public.f()' }] as const
-    const found = postgresql([role('app'), role('other')], [owner], { obstacles })
+    const specialObjects = [{ kind: 'routine', owner: 'app', name: 'public.f()' }] as const
+    const found = postgresql([role('app'), role('other')], [owner], { specialObjects })
     const { text } = await importWith(found, loggedInAs('app'))
     expect(text.includes('app owns the SECURITY DEFINER code public.f()')).toBe(isWarned)
   })
@@ -182,7 +182,7 @@ describe('on MySQL and MariaDB', () => {
 
   test.each([
     [{ hasAdminPrivilege: true }, 'app is an admin user', undefined],
-    [{ secondPasswordObstacle: 'has no password' }, 'app has no password', 'lock'],
+    [{ secondPasswordProblem: 'has no password' }, 'app has no password', 'lock'],
   ])('a user with %o is replaced', async (changes, reason, retirement) => {
     const { spec, text, files } = await importWith(mysql(changes), loggedInAs('app'))
     expect(spec.accounts).toEqual([{ ...web, dualPassword: true, access: 'owner' }])

@@ -19,7 +19,7 @@ export function mysql(changes: Partial<MysqlAccount> = {}): MysqlServer {
     isLocked: false,
     hasUsualPlugin: true,
     hasTwoPasswords: false,
-    secondPasswordObstacle: undefined,
+    secondPasswordProblem: undefined,
     hasAdminPrivilege: false,
     onAllDatabases: [],
     roles: [],

@@ -42,7 +42,7 @@ function mountIni({ web, objects }: World, url: string) {
   spec.containers[0].volumeMounts = [{ name: 'alembic', mountPath: '/etc/alembic' }]
 }
 
-const OBSTACLES: readonly [string, string, (world: World) => unknown][] = [
+const BLOCKERS: readonly [string, string, (world: World) => unknown][] = [
   [
     'a pod from before the patch runs',
     'rollout:shop/deployment/web',
@@ -77,7 +77,7 @@ const OBSTACLES: readonly [string, string, (world: World) => unknown][] = [
     (world) => setEnv(world, [...NEW_ENV, fromSecret('PGPASSWORD', 'db', 'password')]),
   ],
   ...['made%%2Dby%%2Dhand', '%(password)s', 'made&hyphen;by&hyphen;hand'].map(
-    (password): (typeof OBSTACLES)[number] => [
+    (password): (typeof BLOCKERS)[number] => [
       `a mounted file of a moved workload has the old username with the password ${password}`,
       'old-password:shop/deployment/web',
       (world) => mountIni(world, `postgresql://app:${password}@${HOST}/shop`),
@@ -143,7 +143,7 @@ const OBSTACLES: readonly [string, string, (world: World) => unknown][] = [
   ],
 ]
 
-test.each(OBSTACLES)('finish changes nothing while %s', async (_, id, change) => {
+test.each(BLOCKERS)('finish changes nothing while %s', async (_, id, change) => {
   const world = await afterDeploying()
   change(world)
   expect(await world.run('verify')).toMatchObject({ code: 0, ids: [id] })

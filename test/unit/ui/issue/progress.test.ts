@@ -79,7 +79,7 @@ test.each(['mint', 'revoke'] as const)(
 
 const REVOKED = { ...OURS, origin: 'Revoked' }
 
-test('an obstacle to a revocation is shown at once, and until the revocation is applied', () => {
+test('a blocker of a revocation is shown at once, and until the revocation is applied', () => {
   const conditions = [{ type: 'Applied', status: 'False', reason: 'Pending', message: 'down' }] as const
   const change = { verb: 'revoke', shown, issued: { ...revoke.issued, conditions } } as const
   for (const current of [shown, later({ password: REVOKED, applied: ['False', 'Pending'] })])

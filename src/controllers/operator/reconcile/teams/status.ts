@@ -131,19 +131,19 @@ function withoutServer(set: AccountSet, team: ListedTeam, { message }: Problem):
 }
 
 /**
- * Returns the row of a team whose removal is unfinished. `obstacle` is why its Secret still exists, or the server's
- * problem.
+ * Returns the row of a team whose removal is unfinished. `problem` is why its Secret still exists, or what is wrong
+ * with the server.
  */
 export function statusOfRemoved(
   set: AccountSet,
   name: string,
   members: readonly ScheduledMember[],
-  obstacle: string | undefined,
+  problem: string | undefined,
 ): TeamStatus {
   const people = describePeople(members)
   const [first] = people.unapplied ?? []
   const why =
-    obstacle ?? (first ? `${first.credential}: ${first.message}` : 'the operator is locking its people')
+    problem ?? (first ? `${first.credential}: ${first.message}` : 'the operator is locking its people')
   return {
     name,
     credential: teamCredential({ set: set.metadata.name, name }),

@@ -102,7 +102,7 @@ export async function writeTeamSecret(
   try {
     const stored = await cluster.getSecret({ namespace: set.metadata.namespace, name })
     const found = stored && summarizeSecret(stored)
-    const problem = found && findObstacle(set, found)
+    const problem = found && findProblem(set, found)
     if (problem) return { ...team, secret: undefined, problem }
     const declaration = withoutMove({ ...team, secret: found })
     if (found && fitsDeclaration(found, declaration)) return { ...team, secret: found }
@@ -142,7 +142,7 @@ function emptyTeamSecret(set: AccountSet, { spec, credential }: ListedTeam): Sec
 }
 
 /** Returns why an existing Secret with the team's name cannot be used as the team Secret, if it cannot. */
-function findObstacle(set: AccountSet, found: AccountSecret): ListedTeam['problem'] {
+function findProblem(set: AccountSet, found: AccountSecret): ListedTeam['problem'] {
   const name = `Secret "${found.credential}${SECRET_SUFFIX}"`
   if (found.set !== set.metadata.name) {
     const message = `${name} exists, and this AccountSet did not create it: rename the team, or delete the Secret`

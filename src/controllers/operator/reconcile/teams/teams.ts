@@ -115,7 +115,7 @@ export async function beginTeams(
     size: teamSecrets.length,
   })
   const context = { ...services, set, scheduler, reread }
-  const obstacles = await deleteRemovedTeams(context, teamSecrets)
+  const deletionProblems = await deleteRemovedTeams(context, teamSecrets)
   const teams: ListedTeam[] = []
   for (const team of listTeams(set, teamSecrets, server))
     teams.push(await writeTeamSecret(cluster, set, team))
@@ -149,7 +149,7 @@ export async function beginTeams(
     async finish(answer) {
       for (const [index, team] of teams.entries()) teams[index] = await moveTeam(cluster, team, answer)
       if ('results' in answer) await finishTurns(context, turns, answer)
-      return report(context, teams, answer, obstacles)
+      return report(context, teams, answer, deletionProblems)
     },
   }
 }
@@ -178,20 +178,20 @@ function withPastResults(
 }
 
 /** Maps each team whose Secret this reconciliation has tried to delete to the reason why it still exists, or to undefined. */
-type Obstacles = ReadonlyMap<string, string | undefined>
+type DeletionProblems = ReadonlyMap<string, string | undefined>
 
 /**
  * Deletes the Secrets of the removed teams. This comes first, so that no password is minted while their members are
  * being locked.
  */
 async function deleteRemovedTeams({ cluster, set }: Context, secrets: readonly AccountSecret[]) {
-  const obstacles = new Map<string, string | undefined>()
+  const deletionProblems = new Map<string, string | undefined>()
   for (const secret of secrets.filter(isTeamSecret)) {
     const { team = '' } = secret
     if (!set.spec.teams?.some(({ name }) => name === team))
-      obstacles.set(team, await tryDelete(cluster, secret))
+      deletionProblems.set(team, await tryDelete(cluster, secret))
   }
-  return obstacles
+  return deletionProblems
 }
 
 /** Deletes the Secret. Returns undefined on success, and otherwise the reason why the Secret still exists. */
@@ -266,9 +266,9 @@ async function finishTurn(
     scheduler.record(member, result ? toMemberResult(member, result, ofTeam) : NOT_GENUINE, now())
     return
   }
-  const obstacle = member.secret && (await tryDelete(cluster, member.secret))
-  if (obstacle) {
-    const message = `the database needs no further change, but ${obstacle}`
+  const problem = member.secret && (await tryDelete(cluster, member.secret))
+  if (problem) {
+    const message = `the database needs no further change, but ${problem}`
     scheduler.record(member, { state: 'Pending', message }, now())
     return
   }
@@ -330,7 +330,7 @@ async function report(
   context: Context,
   teams: readonly ListedTeam[],
   answer: Answer,
-  obstacles: Obstacles,
+  deletionProblems: DeletionProblems,
 ): Promise<readonly TeamStatus[]> {
   const { set, scheduler } = context
   const serverProblem = 'problem' in answer ? answer.problem.message : undefined
@@ -340,13 +340,13 @@ async function report(
   )
 
   const reported = (set.status?.teams ?? []).map(({ name }) => name)
-  const removed = new Set([...reported, ...obstacles.keys(), ...byTeam.keys()])
+  const removed = new Set([...reported, ...deletionProblems.keys(), ...byTeam.keys()])
   for (const { spec } of teams) removed.delete(spec.name)
   for (const name of [...removed].sort()) {
     const members = byTeam.get(name) ?? []
-    const obstacle = obstacles.get(name) ?? serverProblem
-    const isGone = members.length === 0 && obstacle === undefined && scheduler.hasSearched()
-    if (!isGone) rows.push(statusOfRemoved(set, name, members, obstacle))
+    const problem = deletionProblems.get(name) ?? serverProblem
+    const isGone = members.length === 0 && problem === undefined && scheduler.hasSearched()
+    if (!isGone) rows.push(statusOfRemoved(set, name, members, problem))
     else if (reported.includes(name)) await announceRemoval(context, name)
   }
   return rows

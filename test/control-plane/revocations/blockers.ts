@@ -7,13 +7,13 @@ import type { Holder, Site, SiteOptions } from './site.ts'
  */
 export type Knowledge = 'applied' | 'missing' | 'delayed' | 'nothing' | 'keepsSessions' | 'unlisted'
 
-export interface Obstacle extends Pick<SiteOptions, 'replica' | 'server'> {
+export interface Blocker extends Pick<SiteOptions, 'replica' | 'server'> {
   readonly name: string
   readonly knows: Knowledge
   /** What a report must name, if mintonce knows the cause. */
   readonly cause?: RegExp
   readonly survivors: { readonly password: boolean; readonly session: boolean }
-  /** Resolves when the obstacle is in place, and the operator has reported it if it can. Returns what removes it. */
+  /** Resolves when the blocker is in place, and the operator has reported it if it can. Returns what removes it. */
   readonly arrange: (site: Site, holders: readonly Holder[]) => Promise<() => unknown>
   /** Whether it belongs to the usual run. */
   readonly isSample?: boolean
@@ -28,8 +28,8 @@ export const statusShows = ({ readStatus }: Site, text: string) =>
 
 const END_ADMIN_SESSIONS = "SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE usename = 'mintonce'"
 
-export const OBSTACLES: readonly Obstacle[] = [
-  { name: 'no obstacle', knows: 'applied', survivors: NEITHER, arrange: async () => () => undefined },
+export const BLOCKERS: readonly Blocker[] = [
+  { name: 'no blocker', knows: 'applied', survivors: NEITHER, arrange: async () => () => undefined },
   {
     name: 'a deleted AccountSet',
     knows: 'missing',

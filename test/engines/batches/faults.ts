@@ -16,13 +16,13 @@ interface Scene {
   readonly hooks: ProxyHooks
 }
 
-export interface Obstacle {
+export interface Fault {
   readonly name: string
   /** Defaults to all. */
   readonly engines?: readonly Endpoint['engine'][]
-  /** Resolves to a function that removes the obstacle. */
+  /** Resolves to a function that removes the fault. */
   readonly create: (scene: Scene) => Promise<() => unknown>
-  /** The user's result while the obstacle exists. Absent if the operator may get past it. */
+  /** The user's result while the fault exists. Absent if the operator may get past it. */
   readonly result?: { readonly state: UserResult['state']; readonly message: RegExp }
 }
 
@@ -37,7 +37,7 @@ function beforeFirstLock({ kit, hooks }: Scene, sql: string): void {
   }
 }
 
-export const OBSTACLES: readonly Obstacle[] = [
+export const FAULTS: readonly Fault[] = [
   {
     name: 'whose row another transaction has locked',
     async create({ kit, user, connect }) {
