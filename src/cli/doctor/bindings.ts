@@ -15,7 +15,7 @@ export const CLUSTER_BINDINGS = 'rbac.authorization.k8s.io/v1/clusterrolebinding
 export const RESTRICTING_GUIDE = 'docs/installation/restricting-namespaces.md'
 
 /** A ClusterRoleBinding that the installation is not meant to have. It has the name of its role. */
-export interface Leftover {
+export interface ObsoleteBinding {
   readonly role: string
   /** Where a component would lose the role with that binding. */
   readonly unbound: readonly Need[]
@@ -44,14 +44,14 @@ export const listServed = (controller: V1Deployment | undefined, copies: readonl
   controller ? [...new Set([controller, ...copies].flatMap(servedNamespaces))] : []
 
 /**
- * Finds the leftover ClusterRoleBindings, each with the namespaces that still depend on it. `inventory` must cover the
+ * Finds the obsolete ClusterRoleBindings, each with the namespaces that still depend on it. `inventory` must cover the
  * whole cluster, because deleting a binding stops revocations where no other one replaces it.
  */
-export async function findLeftovers(
+export async function findObsoleteBindings(
   reader: ClusterReader,
   { template, operator, loginController, copies }: Installation,
   { accounts, accountSets, logins }: Inventory,
-): Promise<readonly Leftover[]> {
+): Promise<readonly ObsoleteBinding[]> {
   const bindings = await reader.collect(
     'rbac.authorization.k8s.io/v1/rolebindings',
     undefined,
@@ -62,7 +62,7 @@ export async function findLeftovers(
         : undefined,
   )
   const byKey = Map.groupBy(bindings, ({ key }) => key)
-  const toLeftover = (role: string, needs: readonly Need[]): Leftover => ({
+  const toObsolete = (role: string, needs: readonly Need[]): ObsoleteBinding => ({
     role,
     unbound: needs.filter(
       (need) =>
@@ -93,19 +93,19 @@ export async function findLeftovers(
       (role) =>
         withAccounts.length > 0 && withAccounts.every((namespace) => byKey.has(keyOf(namespace, role))),
     )
-    .map((role) => toLeftover(role, needsOf(template, withAccounts)))
+    .map((role) => toObsolete(role, needsOf(template, withAccounts)))
   const candidates = [
     ...ofMintService,
     ...(operators.length > 0
       ? [
-          toLeftover('mintonce:operator', operators.flatMap(inServed)),
-          toLeftover('mintonce:people', needsOf(template, withTeams)),
+          toObsolete('mintonce:operator', operators.flatMap(inServed)),
+          toObsolete('mintonce:people', needsOf(template, withTeams)),
         ]
       : []),
     ...(loginControllers.length > 0
       ? [
-          toLeftover('mintonce:logins:applications', loginControllers.flatMap(inServed)),
-          toLeftover('mintonce:logins:accounts', loginControllers.flatMap(inUsed)),
+          toObsolete('mintonce:logins:applications', loginControllers.flatMap(inServed)),
+          toObsolete('mintonce:logins:accounts', loginControllers.flatMap(inUsed)),
         ]
       : []),
   ]
@@ -113,9 +113,9 @@ export async function findLeftovers(
   return candidates.filter((_, index) => found[index])
 }
 
-export function explainRemoval(leftovers: readonly Leftover[]): string {
-  const command = `kubectl delete clusterrolebinding ${leftovers.map(({ role }) => role).join(' ')}`
-  const missing = leftovers.flatMap(({ role, unbound }) =>
+export function explainRemoval(obsoleteBindings: readonly ObsoleteBinding[]): string {
+  const command = `kubectl delete clusterrolebinding ${obsoleteBindings.map(({ role }) => role).join(' ')}`
+  const missing = obsoleteBindings.flatMap(({ role, unbound }) =>
     [...Map.groupBy(unbound, ({ serviceAccount }) => serviceAccount)].map(([serviceAccount, needs]) => {
       const namespaces = [...new Set(needs.map(({ namespace }) => namespace))].join(' and ')
       return `${role} in ${namespaces} to the ServiceAccount ${NAMESPACE}/${serviceAccount}`
@@ -126,14 +126,14 @@ export function explainRemoval(leftovers: readonly Leftover[]): string {
     : `bind ${missing.join(', ')} (${RESTRICTING_GUIDE}), and then run: ${command}`
 }
 
-export function warnOfLeftovers(leftovers: readonly Leftover[]): readonly CheckResult[] {
-  if (leftovers.length === 0) return []
+export function warnOfObsoleteBindings(obsoleteBindings: readonly ObsoleteBinding[]): readonly CheckResult[] {
+  if (obsoleteBindings.length === 0) return []
   return [
     warning(
       'LeftoverBinding',
-      leftovers.map(({ role }) => `clusterrolebinding/${role}`).join(', '),
+      obsoleteBindings.map(({ role }) => `clusterrolebinding/${role}`).join(', '),
       'mintonce is restricted to some namespaces, but still has these permissions in all of them',
-      explainRemoval(leftovers),
+      explainRemoval(obsoleteBindings),
     ),
   ]
 }

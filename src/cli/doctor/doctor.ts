@@ -10,7 +10,7 @@ import { checkAccountSets } from './account-sets.ts'
 import { checkAccounts } from './accounts.ts'
 import { checkAdminLogin } from './admin-logins.ts'
 import { checkAdminToken } from './admin-tokens.ts'
-import { findLeftovers, warnOfLeftovers } from './bindings.ts'
+import { findObsoleteBindings, warnOfObsoleteBindings } from './bindings.ts'
 import { checkClientHost } from './client-hosts.ts'
 import {
   checkAggregation,
@@ -130,7 +130,7 @@ export async function examine(
   if (search) await examineCluster(reader, report, installation, namespace)
   if (installation) await examineMintService(reader, report, installation, namespace)
   else if (search) {
-    await run('installation', () => checkLeftovers(reader))
+    await run('installation', () => checkObsoleteApiService(reader))
     await run('installation', () => checkHelm(reader, undefined))
     await run('installation', () => checkProvider(reader, version))
   } else if (!server) await run('api', () => checkRequest(reader, AGGREGATED_GROUP, namespace))
@@ -148,7 +148,7 @@ export async function examine(
 }
 
 /**
- * Warns about leftover cluster-wide bindings, and returns what is known about the restriction to namespaces. `objects`
+ * Warns about obsolete cluster-wide bindings, and returns what is known about the restriction to namespaces. `objects`
  * is undefined if they come from only one namespace.
  */
 async function examineRestriction(
@@ -159,10 +159,11 @@ async function examineRestriction(
 ): Promise<Restriction> {
   const { secrets, logins, accountSets } = objects ?? {}
   const inventory = secrets && logins && accountSets && { accounts: secrets.accounts, logins, accountSets }
-  if (!installation || !inventory) return { installation, inventory, leftovers: [] }
-  const leftovers = (await attempt('namespaces', () => findLeftovers(reader, installation, inventory))) ?? []
-  await run('namespaces', () => warnOfLeftovers(leftovers))
-  return { installation, inventory, leftovers }
+  if (!installation || !inventory) return { installation, inventory, obsoleteBindings: [] }
+  const obsoleteBindings =
+    (await attempt('namespaces', () => findObsoleteBindings(reader, installation, inventory))) ?? []
+  await run('namespaces', () => warnOfObsoleteBindings(obsoleteBindings))
+  return { installation, inventory, obsoleteBindings }
 }
 
 /** Runs the checks of the production checklist. `accountSets` is undefined if they could not be listed. */
@@ -194,7 +195,7 @@ async function examineCluster(
   await run('policies', () => findUnguardedServiceAccounts(reader))
 }
 
-async function checkLeftovers(reader: ClusterReader): Promise<readonly CheckResult[]> {
+async function checkObsoleteApiService(reader: ClusterReader): Promise<readonly CheckResult[]> {
   const name = `v1alpha1.${AGGREGATED_GROUP}`
   const apiService = await reader.get(API_SERVICES, name)
   if (!apiService) return [fine('none in this cluster')]

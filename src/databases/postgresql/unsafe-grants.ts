@@ -41,12 +41,12 @@ export async function decidePolicy(context: DatabaseContext): Promise<GrantPolic
   if (write.marker === undefined) return { writeRisks: [] }
   const hijackable = await findFunctions(context, HIJACKABLE_BY_WRITES)
   const [creator] = await findCreators(context, 'write')
-  const [leftOver] = await query<{ owner: string }>(TEMPORARY_OBJECTS, [write.name])
+  const [temporary] = await query<{ owner: string }>(TEMPORARY_OBJECTS, [write.name])
 
   const writeRisks: WriteRisk[] = []
   if (hijackable.length > 0) writeRisks.push({ is: 'functions', names: hijackable })
   if (creator) writeRisks.push({ is: 'creator', creator })
-  else if (leftOver) writeRisks.push({ is: 'temporaryObjects', owner: leftOver.owner })
+  else if (temporary) writeRisks.push({ is: 'temporaryObjects', owner: temporary.owner })
   return { writeRisks }
 }
 

@@ -31,10 +31,10 @@ export interface Terminal {
 export interface Leaving {
   readonly othersRun: boolean
   /** Whether this password belongs to a command that has exited and left its revocation to another. */
-  readonly isLeftOver: (passwordId: string) => boolean
+  readonly isDeferred: (passwordId: string) => boolean
 }
 
-export const ALONE: Leaving = { othersRun: false, isLeftOver: () => false }
+export const ALONE: Leaving = { othersRun: false, isDeferred: () => false }
 
 const NOTE = /\.(revoke|keep)$/
 
@@ -69,7 +69,7 @@ export async function joinTerminals(
     const keepsUnknown = all.some(({ isRunning }) => isRunning)
     for (const { path } of notes.filter(({ uid }) => uid || !keepsUnknown))
       for (const file of [socketOf(path), path]) rmSync(file, { force: true })
-    return { othersRun: false, isLeftOver: (id) => notes.some(({ path }) => path === noteOf(id, 'revoke')) }
+    return { othersRun: false, isDeferred: (id) => notes.some(({ path }) => path === noteOf(id, 'revoke')) }
   }
   // If the folder was removed meanwhile, the command still revokes its own password.
   return () => leave().catch(() => ALONE)

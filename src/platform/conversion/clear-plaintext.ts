@@ -136,7 +136,10 @@ function classifyKeys(target: ConvertedTarget, secret: StoredSecret) {
 }
 
 /** Reports remaining plaintext that no skip accounts for. */
-export function leftoverNotes(target: ConvertedTarget, secrets: readonly StoredSecret[]): readonly string[] {
+export function describeRemainingPlaintext(
+  target: ConvertedTarget,
+  secrets: readonly StoredSecret[],
+): readonly string[] {
   const { rules, release, declared, converted } = target
   const notes: string[] = []
   for (const secret of secrets) {

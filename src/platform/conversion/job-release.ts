@@ -10,7 +10,12 @@ import type { HelmRelease } from '../../k8s/objects.ts'
 import { readLegacySecrets } from '../accounts/legacy.ts'
 import type { ReleaseName } from '../sync/sync.ts'
 import { readAdmins } from './admin-secret.ts'
-import { type ConvertedTarget, clearSecrets, clearValues, leftoverNotes } from './clear-plaintext.ts'
+import {
+  type ConvertedTarget,
+  clearSecrets,
+  clearValues,
+  describeRemainingPlaintext,
+} from './clear-plaintext.ts'
 import { convertRelease } from './convert-release.ts'
 import type { ConvertedKind } from './definitions.ts'
 import { passwordsInValues } from './find-plaintext.ts'
@@ -179,7 +184,7 @@ async function clearAndRotate(
   if (!cleared.ok) return cleared
   const { keys, deletedSecrets, remaining } = cleared.value
   const { due, notRotated } = unrotatedUsers(target, remaining)
-  const notes = [...converted.notes, ...leftoverNotes(target, remaining)]
+  const notes = [...converted.notes, ...describeRemainingPlaintext(target, remaining)]
   const report = {
     ...converted,
     notes,

@@ -26,8 +26,8 @@ import {
   type Desired,
   hasSelectors,
   healed,
+  isFromEarlierDeclaration,
   isLabelledByPlatform,
-  isLeftOver,
   isOwnedBy,
   isPublishedFor,
   isShownToTenants,
@@ -117,7 +117,7 @@ async function write(
     const created = await kube.createSecret(newTarget(desired), options)
     return created.ok ? written(scope, 'created', name, success) : judgeFailedWrite(created)
   }
-  if (!isOwnedBy(target, desired.owner) && !isLeftOver(target, desired.release)) {
+  if (!isOwnedBy(target, desired.owner) && !isFromEarlierDeclaration(target, desired.release)) {
     const advice = 'but does not belong to this declaration: delete or rename it'
     const note = `Secret ${name} has the name that the published CA needs, ${advice}`
     const event = secretEvent(target, 'CACertSecretCollision', note)

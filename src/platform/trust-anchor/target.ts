@@ -56,7 +56,7 @@ export const isOwnedBy = (
  * of owner and our marks. The caller must have checked, after reading the target, that no other
  * TenantProjection claims the release.
  */
-export function isLeftOver(target: StoredSecret, release: string): boolean {
+export function isFromEarlierDeclaration(target: StoredSecret, release: string): boolean {
   const { type, metadata } = target
   const isMarked =
     textAt(metadata.labels, COPY_LABEL) === 'true' &&

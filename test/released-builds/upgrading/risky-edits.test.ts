@@ -48,7 +48,7 @@ async function tryEdit(name: Name, metadata = {}): Promise<string> {
 const expectEdit = (name: Name, metadata?: object) => expect.poll(() => tryEdit(name, metadata), SOON)
 
 /** Without a mint service in the cluster, only `doctor --production` checks these policies. */
-async function findLeftovers() {
+async function findObsoletePolicies() {
   const findings = await examine(plane.adminFetch, 'db', { isProduction: true })
   return findings.filter(({ reason }) => reason === 'PolicyLeftOver')
 }
@@ -73,10 +73,10 @@ test.for([[], ['--server-side']].map((flags) => ({ flags })))(
     await expectEdit('plain', confirmation()).toBe('accepted')
     await expectEdit('labeled', confirmation()).toBe('denied mintonce-protected')
 
-    const [leftover] = await findLeftovers()
-    expect(leftover?.remedy).toMatch(/^kubectl delete /)
-    await succeed(plane, leftover?.remedy?.split(' ').slice(1) ?? [])
-    expect(await findLeftovers()).toEqual([])
+    const [obsolete] = await findObsoletePolicies()
+    expect(obsolete?.remedy).toMatch(/^kubectl delete /)
+    await succeed(plane, obsolete?.remedy?.split(' ').slice(1) ?? [])
+    expect(await findObsoletePolicies()).toEqual([])
     await expectEdit('labeled', confirmation()).toBe('accepted')
     await expectEdit('labeled').toBe('denied mintonce-risky-edits')
 

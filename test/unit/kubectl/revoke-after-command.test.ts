@@ -31,7 +31,7 @@ async function start() {
   const command: Anything = { verb: 'mint', name, namespace: TENANT, group, target: { flags: [] } }
   const calls = createCalls(command, { exchange: toExchange(fetch) }, say)
   async function endCommand(expected = 'failed'): Promise<string> {
-    const revocation = await revokeAfterCommand({ minted, isLeftOver: () => false }, { command, calls, say })
+    const revocation = await revokeAfterCommand({ minted, isDeferred: () => false }, { command, calls, say })
     expect(revocation).toBe(expected)
     return said.join('\n')
   }

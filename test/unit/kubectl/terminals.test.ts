@@ -21,9 +21,9 @@ test('the last command to exit may revoke the password of any other, unless that
   const [first, second, third] = [await start('a'), await start('b'), await start('c', { keep: true })]
   expect((await stat(folder)).mode & 0o777).toBe(0o700)
   expect([(await second()).othersRun, (await third()).othersRun]).toEqual([true, true])
-  const { othersRun, isLeftOver } = await first()
+  const { othersRun, isDeferred } = await first()
   expect(othersRun).toBe(false)
-  expect(['a', 'b', 'c', 'elsewhere'].filter(isLeftOver)).toEqual(['a', 'b'])
+  expect(['a', 'b', 'c', 'elsewhere'].filter(isDeferred)).toEqual(['a', 'b'])
   expect(await readdir(folder)).toEqual([])
 })
 
@@ -31,14 +31,14 @@ test('of two commands that exit simultaneously, one may revoke both passwords', 
   const { start } = await machine()
   const [first, second] = [await start('a'), await start('b')]
   const ended = await Promise.all([first(), second()])
-  expect(ended.some(({ othersRun, isLeftOver }) => !othersRun && ['a', 'b'].every(isLeftOver))).toBe(true)
+  expect(ended.some(({ othersRun, isDeferred }) => !othersRun && ['a', 'b'].every(isDeferred))).toBe(true)
 })
 
 test('a command that starts while the last one exits keeps its password and its files', async () => {
   const { start } = await machine()
   const first = await start('a')
   const [ended, second] = await Promise.all([first(), start('b')])
-  expect(ended.isLeftOver('b')).toBe(false)
+  expect(ended.isDeferred('b')).toBe(false)
   const third = await start('c')
   expect([(await third()).othersRun, (await second()).othersRun]).toEqual([true, false])
 })
@@ -46,19 +46,19 @@ test('a command that starts while the last one exits keeps its password and its 
 test('commands of other accounts do not count', async () => {
   const { start } = await machine()
   const [own, other] = [await start('a'), await start('b', { account: { key: ['another'], uid: undefined } })]
-  const { othersRun, isLeftOver } = await own()
-  expect([othersRun, isLeftOver('b')]).toEqual([false, false])
-  expect((await other()).isLeftOver('b')).toBe(true)
+  const { othersRun, isDeferred } = await own()
+  expect([othersRun, isDeferred('b')]).toEqual([false, false])
+  expect((await other()).isDeferred('b')).toBe(true)
 })
 
 test('commands on another cluster with the same URL do not count, and keep their files', async () => {
   const { folder, start } = await machine()
-  const [staging, leftOver] = [await start('a', onCluster('staging')), await start('b', onCluster('staging'))]
-  await leftOver()
+  const [staging, deferred] = [await start('a', onCluster('staging')), await start('b', onCluster('staging'))]
+  await deferred()
   expect(await findTerminals(onCluster('production').account, folder)).toEqual([])
-  const { othersRun, isLeftOver } = await (await start('c'))()
-  expect([othersRun, isLeftOver('b')]).toEqual([false, false])
-  expect((await staging()).isLeftOver('b')).toBe(true)
+  const { othersRun, isDeferred } = await (await start('c'))()
+  expect([othersRun, isDeferred('b')]).toEqual([false, false])
+  expect((await staging()).isDeferred('b')).toBe(true)
   expect(await readdir(folder)).toEqual([])
 })
 
@@ -68,7 +68,7 @@ test('a command without a UID counts for every cluster, until the last command e
   expect((await (await start('c'))()).othersRun).toBe(true)
   await unknown()
   expect((await (await start('d'))()).othersRun).toBe(false)
-  expect((await staging()).isLeftOver('b')).toBe(true)
+  expect((await staging()).isDeferred('b')).toBe(true)
   expect(await readdir(folder)).toEqual([])
 })
 

@@ -4,8 +4,8 @@ import type { ClusterReader } from '../../shared/cluster/reader.ts'
 import {
   CLUSTER_BINDINGS,
   explainRemoval,
-  type Leftover,
   listServed,
+  type ObsoleteBinding,
   RESTRICTING_GUIDE,
 } from '../bindings.ts'
 import { type CheckResult, error, fine, skipped, warning } from '../finding.ts'
@@ -21,7 +21,7 @@ export interface Restriction {
    * from anything less would leave some out.
    */
   readonly inventory: Inventory | undefined
-  readonly leftovers: readonly Leftover[]
+  readonly obsoleteBindings: readonly ObsoleteBinding[]
 }
 
 interface Component {
@@ -98,8 +98,8 @@ async function checkComponent(
 
   const problem = 'can read every Secret in the cluster'
   const report = (remedy: string) => error('ReadsAllSecrets', object, problem, remedy, ['authorization'])
-  if (restriction.leftovers.some((each) => each.role === role))
-    return report(explainRemoval(restriction.leftovers))
+  if (restriction.obsoleteBindings.some((each) => each.role === role))
+    return report(explainRemoval(restriction.obsoleteBindings))
   if (await isPlatform(reader))
     return warning(
       'ReadsAllSecrets',

@@ -25,8 +25,8 @@ export interface Assessment {
   /** The findings that stop `finish`. */
   readonly blockers: readonly VerifyFinding[]
   /** The findings that it is too late to stop for, because the old password is revoked. */
-  readonly leftovers: readonly VerifyFinding[]
-  /** The leftovers that are about a client that can no longer log in. */
+  readonly lateFindings: readonly VerifyFinding[]
+  /** The late findings that are about a client that can no longer log in. */
   readonly lockouts: readonly VerifyFinding[]
 }
 
@@ -69,12 +69,14 @@ export async function assess(
   const pending = state.users.filter(({ isRetired }) => !isRetired).map(({ username }) => username)
   const matters = ({ username }: VerifyFinding) =>
     username === undefined ? pending.length > 0 : pending.includes(username)
-  const leftovers = openIn(checks).filter((finding) => !matters(finding))
+  const lateFindings = openIn(checks).filter((finding) => !matters(finding))
   return {
     checks,
     isEquivalent: openIn(checks.filter(({ subject }) => subject === 'credentials')).length === 0,
     blockers: openIn(checks).filter(matters),
-    leftovers,
-    lockouts: leftovers.filter(({ id, hasOldCredentials }) => hasOldCredentials || ABOUT_PASSWORD.test(id)),
+    lateFindings,
+    lockouts: lateFindings.filter(
+      ({ id, hasOldCredentials }) => hasOldCredentials || ABOUT_PASSWORD.test(id),
+    ),
   }
 }

@@ -43,19 +43,19 @@ async function isFinished(user: UserState, { set, server }: State): Promise<bool
   return !(await Promise.all(checks)).includes(true)
 }
 
-/** Returns the last lines of the report. A *leftover* is a finding that remains after the old password was revoked. */
+/** Returns the last lines of the report. */
 async function describeNextStep(
   state: State,
   assessment: Assessment,
   { folder, accepted }: FolderOptions,
   services: ImportServices,
 ): Promise<readonly string[]> {
-  const { isEquivalent, blockers, leftovers, lockouts } = assessment
+  const { isEquivalent, blockers, lateFindings, lockouts } = assessment
   const readme = pathIn(folder, 'README.md')
   if (state.users.length === 0) return ['This import moves no application, so there is nothing to finish.']
   if (lockouts.length > 0) return describeLockouts(state, assessment, folder)
   if ((await Promise.all(state.users.map((user) => isFinished(user, state)))).every(Boolean))
-    return leftovers.length > 0
+    return lateFindings.length > 0
       ? ['The old passwords are revoked. Next step: resolve the findings above.']
       : ['The import is finished.']
   if (!isEquivalent)

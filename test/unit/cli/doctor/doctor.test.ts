@@ -109,7 +109,7 @@ describe('before an installation', () =>
     ['EKS with an overlay', (c) => onEks(c, 'calico-node'), /^warning .* EKS: .* deploy\/host-network/],
     ['EKS with Calico for policies', (c) => onEks(c, 'calico-node', 'aws-node')],
     [
-      'a leftover APIService',
+      'an obsolete APIService',
       (c) => [c.add(apiService(createCluster('apiserver'))), makeUnavailable(c)],
       /^error installation .* => kubectl delete apiservice/,
     ],

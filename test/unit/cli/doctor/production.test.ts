@@ -1,4 +1,4 @@
-/** `doctor --production`, and the warning about leftover bindings. Each case undoes one protection of a hardened cluster. */
+/** `doctor --production`, and the warning about obsolete bindings. Each case undoes one protection of a hardened cluster. */
 import { describe, expect, test } from 'vitest'
 import type { ReportedFinding } from '../../../../src/cli/doctor/finding.ts'
 import { ACCOUNT_SET_API_VERSION } from '../../../../src/k8s/crds/account-set.ts'
@@ -205,7 +205,7 @@ describe('access to Secrets with', () =>
       /^error .* => restrict mintonce/,
     ],
     [
-      'a leftover binding',
+      'an obsolete binding',
       (c) => bindEverywhere(c, 'mintonce:operator'),
       /^error serviceaccount\/mintonce-operator: .* => kubectl delete clusterrolebinding mintonce:operator #/,
     ],
@@ -347,7 +347,7 @@ describe('without --production', () => {
     ],
     ...ROLES.map(
       (role): Case => [
-        `the leftover ${role} has a warning`,
+        `the obsolete ${role} has a warning`,
         (c) => bindEverywhere(c, role),
         new RegExp(`^warning clusterrolebinding/${role}: .* => kubectl delete clusterrolebinding ${role} #`),
       ],

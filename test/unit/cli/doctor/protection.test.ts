@@ -30,7 +30,7 @@ test.each(['ValidatingAdmissionPolicy', 'ValidatingAdmissionPolicyBinding'])(
   },
 )
 
-test('reports the leftover policy for the label "protected"', async () => {
+test('reports the obsolete policy for the label "protected"', async () => {
   const { findings, addFormerPolicy } = createWithOperator()
   addFormerPolicy()
   expect(await findings()).toEqual([

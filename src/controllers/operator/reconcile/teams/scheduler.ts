@@ -116,7 +116,7 @@ export function createScheduler(resyncMs: number) {
     forget: members.forget,
     endReconcile,
     /** The teams in which a member has left something behind, such as a user that the operator could not lock. */
-    teamsWithLeftovers: new Set<string>(),
+    teamsWithRemnants: new Set<string>(),
 
     // The remaining functions do not change the scheduler's state.
     all: members.all,

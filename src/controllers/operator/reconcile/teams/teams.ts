@@ -285,7 +285,7 @@ async function announceLeftBehind(
   member: ScheduledMember,
   { username, leftBehind }: UserResult,
 ) {
-  context.scheduler.teamsWithLeftovers.add(member.team)
+  context.scheduler.teamsWithRemnants.add(member.team)
   const note = tidy(
     `${member.credential}, with the user ${JSON.stringify(username)}, has left. ${leftBehind}`,
   )
@@ -354,8 +354,8 @@ async function report(
 
 async function announceRemoval(context: Context, name: string): Promise<void> {
   const { set, scheduler } = context
-  const hasLeftovers = scheduler.teamsWithLeftovers.delete(name)
-  const outcome = hasLeftovers
+  const hasRemnants = scheduler.teamsWithRemnants.delete(name)
+  const outcome = hasRemnants
     ? "Its people's Secrets are deleted, but see the warnings about some of their users."
     : 'Its people are locked, and their Secrets are deleted.'
   const note = `${teamCredential({ set: set.metadata.name, name })} has left the list. ${outcome}`
