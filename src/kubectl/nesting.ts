@@ -9,7 +9,7 @@ import { type Environment, LIBPQ_VARIABLES } from './address-options.ts'
  * The variable that records the plugin's own settings, as a JSON object. Its name does not start with `MINTONCE_`,
  * because the settings reader rejects an unknown variable with that prefix.
  */
-const RECORD = 'KUBECTL_MINT_SETTINGS'
+const OWN_SETTINGS = 'KUBECTL_MINT_SETTINGS'
 
 /** The values that make a client reject a server, from the weakest to the strictest. */
 const REQUIREMENTS: readonly (string | undefined)[] = ['require', 'verify-ca', 'verify-full']
@@ -23,8 +23,8 @@ const settingsOf = (prefix: string): readonly string[] => [
 
 /** The variables that still have the value that an outer command gave them. */
 function findOuterSettings(env: Environment): readonly string[] {
-  const record = parseJson(env[RECORD] ?? '{}')
-  return Object.keys(env).filter((name) => env[name] !== undefined && own(record, name) === env[name])
+  const recorded = parseJson(env[OWN_SETTINGS] ?? '{}')
+  return Object.keys(env).filter((name) => env[name] !== undefined && own(recorded, name) === env[name])
 }
 
 /**
@@ -54,8 +54,11 @@ export const describeStricterSettings = (names: readonly string[]): string =>
   `warning: the outer "kubectl mint" has stricter TLS settings than this account, and they still apply. If the connection fails, put "env ${names.map((name) => `-u ${name}`).join(' ')}" before the inner one`
 
 /** Records in `env` which of its settings come from this command or an outer one. It never records a password. */
-export function withRecordOfSettings(env: Environment, inherited: Environment, prefix: string): Environment {
+export function withOwnSettings(env: Environment, inherited: Environment, prefix: string): Environment {
   const changed = settingsOf(prefix).filter((name) => env[name] !== inherited[name])
-  const record = [...findOuterSettings(inherited), ...changed].map((name) => [name, env[name]])
-  return { ...env, [RECORD]: record.length > 0 ? JSON.stringify(Object.fromEntries(record)) : undefined }
+  const recorded = [...findOuterSettings(inherited), ...changed].map((name) => [name, env[name]])
+  return {
+    ...env,
+    [OWN_SETTINGS]: recorded.length > 0 ? JSON.stringify(Object.fromEntries(recorded)) : undefined,
+  }
 }

@@ -2,8 +2,8 @@
 import { cp, glob, readFile, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { expect, test, vi } from 'vitest'
-import { writeRecord } from '../../src/cli/import/record.ts'
-import { readRecord } from '../../src/cli/import/verify/folder.ts'
+import { serializePlan } from '../../src/cli/import/stored-plan.ts'
+import { readPlan } from '../../src/cli/import/verify/folder.ts'
 import { type PrintedStep, stepsIn } from '../support/pages/import-steps.ts'
 import { timeFor } from '../support/soak.ts'
 import { type Migration, setUpMigrations } from './import-migration.ts'
@@ -96,12 +96,12 @@ test("MariaDB's root is never locked", async () => {
 
   // Not even if import.json asks for it.
   const { shop, lineOf } = migration
-  const record = await readRecord(pathOf(shop))
-  const users = record.users.map((user) => ({
+  const plan = await readPlan(pathOf(shop))
+  const users = plan.users.map((user) => ({
     ...user,
     retirement: { by: 'lock', username: 'root' } as const,
   }))
-  await writeFile(pathOf(shop, 'import.json'), writeRecord({ ...record, users }))
+  await writeFile(pathOf(shop, 'import.json'), serializePlan({ ...plan, users }))
   const { code, stdout, stderr } = await attempt(shop, `${lineOf('finish')} --accept sessions:root`)
   expect(stderr, stdout).toContain('root is an admin user, which this command never locks')
   expect(code).toBe(1)

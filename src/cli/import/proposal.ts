@@ -5,8 +5,8 @@ import type { Deployment } from './deployment/deployments.ts'
 import type { DeployedApplication } from './deployment/secret-keys.ts'
 import type { Suspect } from './evidence/clients.ts'
 import { type Application, connectionsOf, type Plan, type Request } from './plan.ts'
-import type { ImportRecord, IntendedDifference, PasswordSource } from './record.ts'
 import type { ImportServices } from './services.ts'
+import type { IntendedDifference, PasswordSource, StoredPlan } from './stored-plan.ts'
 import { distinct, distinctBy } from './wording.ts'
 
 export interface Proposal extends Plan, Pick<Request, 'name' | 'server' | 'databases' | 'outsideAddresses'> {
@@ -36,7 +36,7 @@ export interface ServerPod {
   readonly port: number
 }
 
-export function toRecord(proposal: Proposal): ImportRecord {
+export function toStoredPlan(proposal: Proposal): StoredPlan {
   const { namespace, name, applications, retirements, databases, deployments } = proposal
   return {
     accountSet: { namespace, name },

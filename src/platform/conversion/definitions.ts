@@ -127,7 +127,7 @@ const needsWebhook = (block: Json): boolean =>
  * Finds the rules of the recorded kinds, in the files or else in the cluster's definitions. A kind that
  * neither has is omitted. Cluster definitions of other kinds are not validated.
  */
-export function kindsOfRecord(
+export function resolveRecordedKinds(
   recorded: ReadonlySet<string>,
   files: readonly FileDefinition[],
   inCluster: readonly ApplicationDefinition[],

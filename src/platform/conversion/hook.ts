@@ -1,7 +1,7 @@
 /**
  * `mintonce convert hook`. A conversion moves existing releases from charts that store plaintext passwords in legacy
  * Secrets to charts that read account Secrets. The hook runs before that "switch" of charts, and the job (`job.ts`)
- * finishes the work after it. They share their progress through "the record", a set of ConfigMaps (`record-store.ts`).
+ * finishes the work after it. They share their progress through "the record", a set of ConfigMaps (`conversion-record.ts`).
  */
 import { forEachLimited } from '../../core/concurrency.ts'
 import type { Failure } from '../../core/failure.ts'
@@ -22,12 +22,18 @@ import type { HelmRelease } from '../../k8s/objects.ts'
 import { readLegacySecrets } from '../accounts/legacy.ts'
 import { readExistingSecret } from '../sync/existing-secrets.ts'
 import { listConvertibleAccounts, type ReleaseToConvert } from './accounts.ts'
+import { changeConversionRecord, type EntryChange, readConversionRecord } from './conversion-record.ts'
 import { type Converted, convertRelease, countAccounts } from './convert-release.ts'
 import type { ConvertedKind } from './definitions.ts'
 import { legacyPassword, passwordsInValues } from './find-plaintext.ts'
 import { stateOf, type WriteTarget } from './migrated-secret.ts'
-import { chartVersionOf, type RecordedRelease, recordKeyOf, shortSkips, withSkips } from './record.ts'
-import { changeRecord, type EntryChange, readConversionRecord } from './record-store.ts'
+import {
+  chartVersionOf,
+  keyOfRelease,
+  type RecordedRelease,
+  shortSkips,
+  withSkips,
+} from './recorded-release.ts'
 import {
   failedTo,
   logRelease,
@@ -83,7 +89,7 @@ export async function hook(
   if (record.value.unreadable.length > 0) return { is: 'unreadable', keys: record.value.unreadable }
   const targets = listed.value.map((target): HookTarget => {
     const { namespace = '', name, uid } = target.release.metadata
-    const key = recordKeyOf(namespace, name)
+    const key = keyOfRelease(namespace, name)
     const entry = record.value.releases.get(key)
     return { ...target, by: self.value, dryRun, key, recorded: entry?.uid === uid ? entry : undefined }
   })
@@ -157,7 +163,7 @@ async function recordVersions(
       return { ...entry, chartVersion: entry.chartVersion || chartVersion }
     })
   }
-  return changeRecord(services, changes, { signal })
+  return changeConversionRecord(services, changes, { signal })
 }
 
 /**
@@ -284,5 +290,5 @@ function recordSkips(services: ConvertServices, reports: ReadonlyMap<HookTarget,
       return isSameJson(fromHook, shortSkips(skips)) ? entry : withSkips(entry, skips, at, fromJob)
     })
   }
-  return changeRecord(services, changes)
+  return changeConversionRecord(services, changes)
 }

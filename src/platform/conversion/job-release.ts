@@ -19,7 +19,7 @@ import {
 import { convertRelease } from './convert-release.ts'
 import type { ConvertedKind } from './definitions.ts'
 import { passwordsInValues } from './find-plaintext.ts'
-import { chartVersionOf, type RecordedRelease } from './record.ts'
+import { chartVersionOf, type RecordedRelease } from './recorded-release.ts'
 import { pendingNameOf } from './rotate/pending.ts'
 import { rotate, unrotatedUsers } from './rotate/rotate.ts'
 import { sideEffectNotes } from './rotate/rotator.ts'

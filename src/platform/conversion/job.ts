@@ -1,6 +1,6 @@
 /**
  * `mintonce convert job`, which finishes the conversion that `hook.ts` has started. It polls the unfinished releases in
- * the record (`record-store.ts`), and saves their results there. `job-release.ts` does the work on each release.
+ * the record (`conversion-record.ts`), and saves their results there. `job-release.ts` does the work on each release.
  */
 import { forEachLimited } from '../../core/concurrency.ts'
 import { type Failed, ok, type Result } from '../../core/result.ts'
@@ -8,8 +8,9 @@ import { toTimestamp } from '../../core/text.ts'
 import { isFresh } from '../../core/time-limit.ts'
 import type { Webhooks } from '../../definitions/webhook.ts'
 import type { Kube } from '../../k8s/kube.ts'
+import { changeConversionRecord, type EntryChange, readConversionRecord } from './conversion-record.ts'
 import { countAccounts } from './convert-release.ts'
-import { type FileDefinition, kindsOfRecord } from './definitions.ts'
+import { type FileDefinition, resolveRecordedKinds } from './definitions.ts'
 import {
   type FinishedRelease,
   type JobReport,
@@ -17,8 +18,7 @@ import {
   pollRelease,
   type Task,
 } from './job-release.ts'
-import { type RecordedRelease, recordKeyOf, releaseOfKey, withSkips } from './record.ts'
-import { changeRecord, type EntryChange, readConversionRecord } from './record-store.ts'
+import { keyOfRelease, type RecordedRelease, releaseOfKey, withSkips } from './recorded-release.ts'
 import {
   failedTo,
   logRelease,
@@ -77,7 +77,7 @@ export async function runConversionJob(
   )
   const todo = chosen.filter(isOpen)
   const recordedKinds = new Set(todo.map(({ recorded }) => recorded.kind))
-  const kinds = kindsOfRecord(recordedKinds, options.files, inCluster.value, options.hosts)
+  const kinds = resolveRecordedKinds(recordedKinds, options.files, inCluster.value, options.hosts)
   if (!kinds.ok) return failedTo('read the definitions', kinds.failure)
 
   const tasks = todo.map((each): Task => ({ ...each, failures: 0 }))
@@ -126,7 +126,7 @@ async function pollAll(services: JobServices, tasks: readonly Task[], options: J
   }
   // Ignores the signal, so that an interrupted run still saves its results.
   const save = async () => {
-    const saved = await changeRecord(services, new Map(unsaved.splice(0)))
+    const saved = await changeConversionRecord(services, new Map(unsaved.splice(0)))
     if (!saved.ok) giveUp('write the record', saved)
   }
   const poll = async (task: Task) => {
@@ -138,7 +138,7 @@ async function pollAll(services: JobServices, tasks: readonly Task[], options: J
     if (!dryRun) {
       if (regarding !== undefined) await sendEvents(services, regarding, report)
       const change = entryChange(task.recorded, polled.value, toTimestamp(services.kube.serverNow()))
-      unsaved.push([recordKeyOf(task.namespace, task.release), change])
+      unsaved.push([keyOfRelease(task.namespace, task.release), change])
     }
     if (unsaved.length >= BATCH_SIZE) await save()
     reports.set(task, report)
@@ -205,7 +205,7 @@ async function recordedSkips(
 ): Promise<Result<readonly ReleaseSkip[]>> {
   const record = await readConversionRecord(services)
   if (!record.ok) return record
-  const reported = new Map(reports.map((each) => [recordKeyOf(each.namespace, each.release), each.skips]))
+  const reported = new Map(reports.map((each) => [keyOfRelease(each.namespace, each.release), each.skips]))
   const releases = [...record.value.releases].map(([key, { skipped = [] }]) => {
     const full = reported.get(key) ?? []
     const others = skipped.filter(({ cause }) => !full.some((each) => each.cause === cause))

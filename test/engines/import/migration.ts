@@ -119,11 +119,11 @@ export async function startMigration(setup: Setup) {
   }
 
   const comparison = steps.findIndex(({ lines }) => lines[0]?.startsWith('mintonce import verify'))
-  const record = JSON.parse(imported.files['import.json'] ?? '{"applications": []}')
+  const plan = JSON.parse(imported.files['import.json'] ?? '{"applications": []}')
   return {
     ...imported,
     text: `${imported.stdout} ${imported.stderr}`.replace(/\s+/g, ' '),
-    strategies: record.applications.map(({ strategy }: Anything) => strategy) as readonly string[],
+    strategies: plan.applications.map(({ strategy }: Anything) => strategy) as readonly string[],
     /** These leave the application untouched. */
     stepsBeforeVerify: comparison < 0 ? steps : steps.slice(0, comparison),
     stepsFromVerify: comparison < 0 ? [] : steps.slice(comparison),

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
 import { parse, parseAllDocuments } from 'yaml'
-import { MAX_ENTRIES, RECORD_NAMES } from '../../../src/platform/conversion/record-store.ts'
+import { MAX_ENTRIES, SHARD_NAMES } from '../../../src/platform/conversion/conversion-record.ts'
 import { exampleDefinitions } from '../../support/backends/manifests.ts'
 import { readObjects, readPage, readText, rowsOf } from '../../support/pages/page.ts'
 
@@ -68,9 +68,9 @@ test('both roles name every ConfigMap that a record may have, and the reference 
   for (const part of ['hook', 'job']) {
     const documents = await readObjects(`deploy/convert/${part}/rbac.yaml`)
     const [{ resourceNames }] = documents.find(({ kind }) => kind === 'Role').rules
-    expect(resourceNames, part).toEqual(RECORD_NAMES)
+    expect(resourceNames, part).toEqual(SHARD_NAMES)
   }
-  const most = (MAX_ENTRIES * RECORD_NAMES.length).toLocaleString('en-US')
+  const most = (MAX_ENTRIES * SHARD_NAMES.length).toLocaleString('en-US')
   expect(reference.text.match(/\d+(,\d{3})*/g)).toEqual(expect.arrayContaining([String(MAX_ENTRIES), most]))
 })
 

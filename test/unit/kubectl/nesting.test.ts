@@ -2,7 +2,7 @@
 import { expect, test } from 'vitest'
 import { parseServerAddress } from '../../../src/core/server-address.ts'
 import { type Environment, withAddressOptions } from '../../../src/kubectl/address-options.ts'
-import { withoutOuterSettings, withRecordOfSettings } from '../../../src/kubectl/nesting.ts'
+import { withOwnSettings, withoutOuterSettings } from '../../../src/kubectl/nesting.ts'
 
 /** The environment of a command, for an account whose CA is in `caFile`. */
 function mint(outer: Environment, caFile?: string, { prefix = 'DB_', query = '' } = {}): Environment {
@@ -17,7 +17,7 @@ function mint(outer: Environment, caFile?: string, { prefix = 'DB_', query = '' 
     undefined,
     tls,
   )
-  return withRecordOfSettings(env, inherited, prefix)
+  return withOwnSettings(env, inherited, prefix)
 }
 
 test('each of three nested commands gets its own CA', () => {

@@ -1,7 +1,11 @@
 /** test/released-builds/stored-data/format-4.ts runs the operator and the helper on the same samples, with real servers. */
 import { beforeAll, describe, expect, test } from 'vitest'
 import { findRejections } from '../../../src/cli/shared/manifests/crd/validate.ts'
-import { findClaim, findUnrecorded, lastDelivery } from '../../../src/controllers/logins/secret/record.ts'
+import {
+  findClaim,
+  findUnrecorded,
+  lastDelivery,
+} from '../../../src/controllers/logins/secret/last-delivery.ts'
 import { readDelivery, readUserCredentials, render } from '../../../src/controllers/logins/secret/secret.ts'
 import { nextRotationTime } from '../../../src/controllers/logins/status.ts'
 import { summarizeSecret } from '../../../src/controllers/operator/kubernetes/account-secret.ts'

@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { describe, expect, test } from 'vitest'
 import { editLoginsFile } from '../../../src/cli/import/finish/logins-file.ts'
-import { readRecord } from '../../../src/cli/import/verify/folder.ts'
+import { readPlan } from '../../../src/cli/import/verify/folder.ts'
 import { findRejections } from '../../../src/cli/shared/manifests/crd/validate.ts'
 import { readDelivery, readUserCredentials, render } from '../../../src/controllers/logins/secret/secret.ts'
 import { readCatalog } from '../../../src/databases/postgresql/level-roles.ts'
@@ -78,7 +78,7 @@ describe('an import folder without import.json', () => {
   ]
 
   test('shows which workloads to verify, and which old password to revoke', async () => {
-    expect(await readRecord(pathOf('blog'))).toMatchObject({
+    expect(await readPlan(pathOf('blog'))).toMatchObject({
       applications: APPLICATIONS,
       users: [
         { username: 'dba', retirement: undefined },
@@ -92,7 +92,7 @@ describe('an import folder without import.json', () => {
     await cp(pathOf('blog'), folder.path, { recursive: true })
     const text = await readFile(pathOf('blog/accountset.yaml'), 'utf8')
     await writeFile(join(folder.path, 'accountset.yaml'), text.replace(/^ +#.*\n/gm, ''))
-    expect((await readRecord(folder.path)).applications).toMatchObject(APPLICATIONS)
+    expect((await readPlan(folder.path)).applications).toMatchObject(APPLICATIONS)
   })
 
   test('loses its warning against the first Credential when finish lists that', async () => {

@@ -5,7 +5,7 @@ import { parse } from 'yaml'
 import { readAppliedPatches, withAnnotation } from '../../../src/cli/import/helm/applied-patches.ts'
 import { writePostRenderer } from '../../../src/cli/import/helm/post-renderer.ts'
 import { readRelease } from '../../../src/cli/import/helm/releases.ts'
-import { readRecord } from '../../../src/cli/import/verify/folder.ts'
+import { readPlan } from '../../../src/cli/import/verify/folder.ts'
 import { createClusterReader } from '../../../src/cli/shared/cluster/reader.ts'
 import { findRejections } from '../../../src/cli/shared/manifests/crd/validate.ts'
 import { readDelivery, readUserCredentials, render } from '../../../src/controllers/logins/secret/secret.ts'
@@ -44,7 +44,7 @@ describe.each(storedRotations)('on $engine', (stored) => {
 
 test('reads every field of import.json', async () => {
   const { formatVersion: _, ...stored } = JSON.parse(await readFile(pathOf('wiki/import.json'), 'utf8'))
-  expect(await readRecord(pathOf('wiki'))).toMatchObject(stored)
+  expect(await readPlan(pathOf('wiki'))).toMatchObject(stored)
 })
 
 test("a later import keeps the post-renderer's patches, which it recovers from Helm's release record", async () => {

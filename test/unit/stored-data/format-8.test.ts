@@ -4,7 +4,7 @@ import { describe, expect, test } from 'vitest'
 import { parse } from 'yaml'
 import { readAppliedPatches, withAnnotation } from '../../../src/cli/import/helm/applied-patches.ts'
 import { readRelease } from '../../../src/cli/import/helm/releases.ts'
-import { readRecord } from '../../../src/cli/import/verify/folder.ts'
+import { readPlan } from '../../../src/cli/import/verify/folder.ts'
 import { createClusterReader } from '../../../src/cli/shared/cluster/reader.ts'
 import { findRejections } from '../../../src/cli/shared/manifests/crd/validate.ts'
 import { readDelivery, readUserCredentials, render } from '../../../src/controllers/logins/secret/secret.ts'
@@ -50,7 +50,7 @@ describe.each(storedOutages)('on $engine', (stored) => {
 
 test('reads every field of import.json', async () => {
   const { formatVersion: _, ...stored } = JSON.parse(await readFile(pathOf('atlas/import.json'), 'utf8'))
-  expect(await readRecord(pathOf('atlas'))).toMatchObject(stored)
+  expect(await readPlan(pathOf('atlas'))).toMatchObject(stored)
 })
 
 test("a later import recovers the post-renderer's change from Helm's release record", async () => {

@@ -5,7 +5,7 @@ import { parse } from 'yaml'
 import { isReportedByAccountSet } from '../../../src/cli/doctor/shared-reports.ts'
 import { readAppliedPatches, withAnnotation } from '../../../src/cli/import/helm/applied-patches.ts'
 import { readRelease } from '../../../src/cli/import/helm/releases.ts'
-import { readRecord } from '../../../src/cli/import/verify/folder.ts'
+import { readPlan } from '../../../src/cli/import/verify/folder.ts'
 import { createClusterReader } from '../../../src/cli/shared/cluster/reader.ts'
 import { findRejections } from '../../../src/cli/shared/manifests/crd/validate.ts'
 import { toConsumers } from '../../../src/controllers/logins/consumers/consumers.ts'
@@ -183,7 +183,7 @@ describe('the Login in mid-rotation', () => {
 
 test('reads every field of import.json', async () => {
   const { formatVersion: _, ...stored } = JSON.parse(await readFile(pathOf('almanac/import.json'), 'utf8'))
-  expect(await readRecord(pathOf('almanac'))).toMatchObject(stored)
+  expect(await readPlan(pathOf('almanac'))).toMatchObject(stored)
 })
 
 test("a later import recovers the post-renderer's change from Helm's release record", async () => {

@@ -4,7 +4,7 @@ import { wrap } from '../output/layout.ts'
 import { exitCodeOf, type ImportServices } from '../services.ts'
 import { assess, type FolderOptions } from '../verify/assess.ts'
 import { describeChecks, describeLockouts, describeStop, WAIVER } from '../verify/checklist.ts'
-import { readRecord } from '../verify/folder.ts'
+import { readPlan } from '../verify/folder.ts'
 import { type State, withState } from '../verify/state.ts'
 import { requireRetirable, retire } from './retire.ts'
 import { describeMissingSchedules } from './schedule.ts'
@@ -59,9 +59,9 @@ export function runFinish(options: FinishOptions, services: ImportServices): Pro
   }
 
   async function run(): Promise<number> {
-    const record = await readRecord(folder)
+    const plan = await readPlan(folder)
     for (let pause = PAUSE.firstMs; ; pause = Math.min(pause * PAUSE.growth, PAUSE.longestMs)) {
-      const code = await withState(folder, record, services, tryToFinish)
+      const code = await withState(folder, plan, services, tryToFinish)
       if (code !== undefined) return code
       await services.sleep(Math.min(pause, Math.max(deadline - services.now(), 0)))
     }

@@ -9,7 +9,7 @@ import type { UserCredentials } from '../credentials.ts'
 import { ImportError } from '../findings.ts'
 import { exitCodeOf, type ImportServices } from '../services.ts'
 import { describeStop } from '../verify/checklist.ts'
-import { readRecord } from '../verify/folder.ts'
+import { readPlan } from '../verify/folder.ts'
 import { type ApplicationState, type State, type UserState, withState } from '../verify/state.ts'
 import { oneLine } from '../wording.ts'
 import { type FolderContext, type PostponedLogin, readPostponedLogin } from './postponed-login.ts'
@@ -29,7 +29,7 @@ export function runPrepare(
     services.print(lines.map(oneLine).join('\n') || nothing)
     return 0
   }
-  const run = async () => withState(folder, await readRecord(folder), services, prepareAll)
+  const run = async () => withState(folder, await readPlan(folder), services, prepareAll)
   return exitCodeOf(services, run(), describeStop)
 }
 

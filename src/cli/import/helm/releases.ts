@@ -41,7 +41,7 @@ export interface FullRelease extends Release {
   readonly isFromHelm4: boolean
 }
 
-const RECORD = {
+const STORED_RELEASE = {
   name: String,
   namespace: String,
   version: Number,
@@ -53,7 +53,7 @@ const RECORD = {
 }
 
 /** The maximum size of a decompressed record. A Secret holds at most 1 MiB, and manifests compress to about a twentieth. */
-const MAX_RECORD_BYTES = 64 * 1024 * 1024
+const MAX_RELEASE_BYTES = 64 * 1024 * 1024
 
 /**
  * Decodes Helm's record, which is base64 of gzip of JSON inside the Secret's own base64. Undefined if it cannot be
@@ -62,31 +62,34 @@ const MAX_RECORD_BYTES = 64 * 1024 * 1024
 function decode({ data }: StoredSecret) {
   try {
     const compressed = Buffer.from(decodeData(data?.release) ?? '', 'base64')
-    return read(RECORD, parseJson(gunzipSync(compressed, { maxOutputLength: MAX_RECORD_BYTES }).toString()))
+    return read(
+      STORED_RELEASE,
+      parseJson(gunzipSync(compressed, { maxOutputLength: MAX_RELEASE_BYTES }).toString()),
+    )
   } catch {
     return undefined
   }
 }
 
-type StoredRecord = NonNullable<ReturnType<typeof decode>>
+type StoredRelease = NonNullable<ReturnType<typeof decode>>
 
-function toRelease(secret: StoredSecret, record: StoredRecord): Release {
-  const { name, version: revision = 0, chart } = record
-  const manager = managerOf(record)
-  const hooks = record.hooks.map(({ manifest }) => manifest)
-  const jobs = splitDocuments(record.manifest).filter((text) => /^kind: *["']?Job\b/m.test(text))
+function toRelease(secret: StoredSecret, stored: StoredRelease): Release {
+  const { name, version: revision = 0, chart } = stored
+  const manager = managerOf(stored)
+  const hooks = stored.hooks.map(({ manifest }) => manifest)
+  const jobs = splitDocuments(stored.manifest).filter((text) => /^kind: *["']?Job\b/m.test(text))
   return {
-    namespace: record.namespace,
-    storageNamespace: secret.metadata.namespace ?? record.namespace,
+    namespace: stored.namespace,
+    storageNamespace: secret.metadata.namespace ?? stored.namespace,
     name,
     revision,
     chart: chart.metadata,
-    hooks: parseRendered(hooks, record.namespace, { manager, isHook: true }),
-    jobs: parseRendered(jobs, record.namespace, { manager, isReleaseJob: true }).templates,
+    hooks: parseRendered(hooks, stored.namespace, { manager, isHook: true }),
+    jobs: parseRendered(jobs, stored.namespace, { manager, isReleaseJob: true }).templates,
   }
 }
 
-const managerOf = ({ namespace, name }: StoredRecord): Manager => ({
+const managerOf = ({ namespace, name }: StoredRelease): Manager => ({
   tool: 'helm',
   release: { namespace, name },
 })
@@ -95,8 +98,8 @@ const managerOf = ({ namespace, name }: StoredRecord): Manager => ({
 export async function listReleases(reader: ClusterReader, namespace: string | undefined) {
   const options = { labelSelector: 'owner=helm,status=deployed' }
   const all = await reader.collect('v1/secrets', namespace, options, (secret) => {
-    const record = decode(secret)
-    return record && toRelease(secret, record)
+    const stored = decode(secret)
+    return stored && toRelease(secret, stored)
   })
   // An interrupted operation can leave two revisions deployed.
   const inOrder = all.toSorted((a, b) => a.revision - b.revision)
@@ -113,20 +116,20 @@ export async function readRelease(reader: ClusterReader, ref: ReleaseRef): Promi
     `sh.helm.release.v1.${ref.name}.v${ref.revision}`,
     ref.storageNamespace,
   )
-  const record = secret && decode(secret)
-  if (!record) return undefined
-  const manifest = parseRendered([record.manifest], record.namespace, { manager: managerOf(record) })
-  const templates = record.chart.templates.map(({ data }) => Buffer.from(data, 'base64').toString())
+  const stored = secret && decode(secret)
+  if (!stored) return undefined
+  const manifest = parseRendered([stored.manifest], stored.namespace, { manager: managerOf(stored) })
+  const templates = stored.chart.templates.map(({ data }) => Buffer.from(data, 'base64').toString())
   return {
-    ...toRelease(secret, record),
-    values: record.config,
-    defaults: record.chart.values,
-    source: [...templates, ...record.hooks.map(({ path }) => path)].join('\n'),
+    ...toRelease(secret, stored),
+    values: stored.config,
+    defaults: stored.chart.values,
+    source: [...templates, ...stored.hooks.map(({ path }) => path)].join('\n'),
     manifest,
-    documents: [record, ...record.hooks]
+    documents: [stored, ...stored.hooks]
       .flatMap((each) => splitDocuments(each.manifest))
       .filter((text) => !/^kind: *CustomResourceDefinition/m.test(text)),
-    isFromHelm4: record.apply_method !== '',
+    isFromHelm4: stored.apply_method !== '',
   }
 }
 

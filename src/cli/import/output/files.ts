@@ -2,8 +2,8 @@
 import { writeDeploymentFiles } from '../deployment/deployments.ts'
 import { COMPONENT_ADVICE } from '../deployment/kustomize.ts'
 import { describeLaterUpgrades } from '../helm/upgrade.ts'
-import { type Proposal, toRecord } from '../proposal.ts'
-import { RECORD_FILE, writeRecord } from '../record.ts'
+import { type Proposal, toStoredPlan } from '../proposal.ts'
+import { PLAN_FILE, serializePlan } from '../stored-plan.ts'
 import type { ImportStep } from './commands.ts'
 import { FINAL_LOGINS_FILE, keepsUser, LOGINS_FILE, writeAccountSet, writeLogins } from './manifests.ts'
 import { writePsqlScript } from './psql-script.ts'
@@ -24,7 +24,7 @@ export function toFiles(proposal: Proposal, steps: readonly ImportStep[]): Files
     files.set('handover.sql', proposal.handover.sql)
     files.set('psql.sh', writePsqlScript(proposal, proposal.handover.runsAs))
   }
-  files.set(RECORD_FILE, writeRecord(toRecord(proposal)))
+  files.set(PLAN_FILE, serializePlan(toStoredPlan(proposal)))
   files.set(
     '.gitattributes',
     textOf([comment('The scripts fail with CRLF line endings.'), '* text=auto eol=lf']),

@@ -59,14 +59,14 @@ export const WAIVER = 'To waive a finding, give its id, shown in brackets, in --
 
 /** Empty unless a client still depends on a password that is already revoked. */
 export function describeLockouts(
-  { record }: State,
+  { plan }: State,
   { lockouts }: Assessment,
   folder: string,
 ): readonly string[] {
   if (lockouts.length === 0) return []
   const usernames = listOf(distinct(lockouts.flatMap(({ username }) => username ?? [])))
   const upgrade =
-    record.helmRevisions.length > 0
+    plan.helmRevisions.length > 0
       ? `if a Helm upgrade or rollback has dropped the change, repeat the upgrade as ${pathIn(folder, 'README.md')} describes. Otherwise `
       : ''
   return wrap(

@@ -6,10 +6,10 @@ import { isObject, type Json, textAt } from '../../../core/json.ts'
 import { parseManifests } from '../../../k8s/node-yaml.ts'
 import { createTextReader, InputTooLargeError } from '../../shared/manifests/read-text.ts'
 import { ImportError } from '../findings.ts'
-import { deriveRecord, isLegacyReadme } from '../legacy-record.ts'
+import { derivePlan, isLegacyReadme } from '../legacy-folder.ts'
 import { pathIn } from '../output/commands.ts'
 import { FINAL_LOGINS_FILE, LOGINS_FILE } from '../output/manifests.ts'
-import { type ImportRecord, parseRecord, RECORD_FILE, type RecordedApplication } from '../record.ts'
+import { PLAN_FILE, parsePlan, type StoredApplication, type StoredPlan } from '../stored-plan.ts'
 
 /** Reads a text file. Undefined if it does not exist. */
 export async function readIfPresent(path: string): Promise<string | undefined> {
@@ -25,13 +25,13 @@ export async function readIfPresent(path: string): Promise<string | undefined> {
   }
 }
 
-export async function readRecord(folder: string): Promise<ImportRecord> {
-  const path = pathIn(folder, RECORD_FILE)
+export async function readPlan(folder: string): Promise<StoredPlan> {
+  const path = pathIn(folder, PLAN_FILE)
   const text = await readIfPresent(path)
-  if (text !== undefined) return parseRecord(text, path)
+  if (text !== undefined) return parsePlan(text, path)
 
   const readme = await readIfPresent(pathIn(folder, 'README.md'))
-  if (readme !== undefined && isLegacyReadme(readme)) return readLegacyRecord(folder, readme)
+  if (readme !== undefined && isLegacyReadme(readme)) return readLegacyPlan(folder, readme)
   const isImport = (await readIfPresent(pathIn(folder, 'accountset.yaml'))) !== undefined
   const advice = isImport
     ? "restore the folder's files as import wrote them"
@@ -39,13 +39,13 @@ export async function readRecord(folder: string): Promise<ImportRecord> {
   throw new ImportError(`${path} does not exist: ${advice}`)
 }
 
-async function readLegacyRecord(folder: string, readme: string): Promise<ImportRecord> {
+async function readLegacyPlan(folder: string, readme: string): Promise<StoredPlan> {
   const manifestsIn = (file: string) => readManifests(pathIn(folder, file))
   const names = await readdir(pathIn(folder, 'patches')).catch(() => [])
   const patches = await Promise.all(
     names.filter((name) => name.endsWith('.yaml')).map((name) => manifestsIn(`patches/${name}`)),
   )
-  return deriveRecord({
+  return derivePlan({
     path: folder,
     readme,
     accountSetText: (await readIfPresent(pathIn(folder, 'accountset.yaml'))) ?? '',
@@ -70,7 +70,7 @@ export const readManifests = async (path: string): Promise<readonly Json[]> =>
   parseFile((await readIfPresent(path)) ?? '', path)
 
 export const isLoginOf = (
-  { namespace, login }: Pick<RecordedApplication, 'namespace' | 'login'>,
+  { namespace, login }: Pick<StoredApplication, 'namespace' | 'login'>,
   object: unknown,
 ): boolean =>
   textAt(object, 'kind') === 'Login' &&
@@ -78,7 +78,7 @@ export const isLoginOf = (
   textAt(object, 'metadata', 'namespace') === namespace
 
 /** The Login of a kept user, with any edits. */
-export async function readLoginManifest(folder: string, application: RecordedApplication): Promise<Json> {
+export async function readLoginManifest(folder: string, application: StoredApplication): Promise<Json> {
   for (const file of [LOGINS_FILE, FINAL_LOGINS_FILE]) {
     const login = (await readManifests(pathIn(folder, file))).find((object) => isLoginOf(application, object))
     if (login) return login

@@ -93,11 +93,11 @@ export function checkOldPassword(
 const POST_RENDERER_HINT = ' If new Helm values had no effect on it, use the post-renderer: see README.md.'
 
 function suggestPostRenderer(
-  { record, inventory }: State,
+  { plan, inventory }: State,
   { manager }: Workload,
   { isRetired }: UserState,
 ): string {
-  const planned = findRelease(record.helmRevisions, manager)
+  const planned = findRelease(plan.helmRevisions, manager)
   const isUpgraded = planned && planned.revision !== findRelease(inventory.releases, manager)?.revision
   return isUpgraded && !isRetired ? POST_RENDERER_HINT : ''
 }

@@ -10,7 +10,7 @@ import { toSubject } from '../evidence/search.ts'
 import { findPasswordValues } from '../evidence/text.ts'
 import type { Topology } from '../evidence/topology.ts'
 import { type FullRelease, readRelease } from '../helm/releases.ts'
-import type { ImportRecord, PasswordSource, RecordedUser } from '../record.ts'
+import type { PasswordSource, StoredPlan, StoredUser } from '../stored-plan.ts'
 
 interface Sources {
   readonly reader: ClusterReader
@@ -20,7 +20,7 @@ interface Sources {
 
 /** Returns the possible old passwords by username. The server has yet to confirm them. */
 export async function recallPasswords(
-  { users, helmRevisions }: ImportRecord,
+  { users, helmRevisions }: StoredPlan,
   { reader, inventory, topology }: Sources,
 ): Promise<ReadonlyMap<string, readonly string[]>> {
   await inventory.data.load(users.flatMap(({ passwordSources }) => passwordSources))
@@ -35,7 +35,7 @@ export async function recallPasswords(
       findPairs(toSubject(toWorkload(template, lookupIn(release, template.namespace)), topology, [])),
     ),
   )
-  function recall({ username, passwordSources }: RecordedUser): readonly string[] {
+  function recall({ username, passwordSources }: StoredUser): readonly string[] {
     const inSources = passwordSources.flatMap((source) => {
       const lookups = [
         inventory.data.lookupIn(source.namespace),

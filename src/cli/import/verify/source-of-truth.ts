@@ -54,11 +54,11 @@ async function findChangedReleases(
   state: State,
   application: ApplicationState,
 ): Promise<readonly VerifyFinding[]> {
-  const { reader, inventory, record } = state
+  const { reader, inventory, plan } = state
   const findings: VerifyFinding[] = []
   const releaseOf = ({ manager }: Workload) => findRelease(inventory.releases, manager)
   for (const [ref, own] of Map.groupBy(workloadsOf(state, application), releaseOf)) {
-    const planned = findRelease(record.helmRevisions, own[0]?.manager)
+    const planned = findRelease(plan.helmRevisions, own[0]?.manager)
     if (!ref || !planned || planned.revision === ref.revision) continue
     const isPending = own.every(
       ({ manager, containers }) =>

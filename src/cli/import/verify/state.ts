@@ -17,13 +17,13 @@ import { readTopology, type Topology } from '../evidence/topology.ts'
 import { ImportError } from '../findings.ts'
 import { commandsFor } from '../output/commands.ts'
 import { changesUsername } from '../plan.ts'
-import type { ImportRecord, RecordedApplication, RecordedUser } from '../record.ts'
 import type { ImportServer } from '../server.ts'
 import type { ImportServices } from '../services.ts'
+import type { StoredApplication, StoredPlan, StoredUser } from '../stored-plan.ts'
 import { findLostPassword } from './lost-password.ts'
 import { recallPasswords } from './old-passwords.ts'
 
-export interface ApplicationState extends RecordedApplication {
+export interface ApplicationState extends StoredApplication {
   /** The Login in the cluster. Undefined if it does not exist yet. */
   readonly loginObject: Login | undefined
   readonly secretName: string
@@ -33,7 +33,7 @@ export interface ApplicationState extends RecordedApplication {
   readonly accounts: ReturnType<typeof listCredentials>
 }
 
-export interface UserState extends RecordedUser {
+export interface UserState extends StoredUser {
   readonly applications: readonly ApplicationState[]
   /** Its old password is revoked, or a rotation that revokes it has been requested. */
   readonly isRetired: boolean
@@ -44,7 +44,7 @@ export interface UserState extends RecordedUser {
 }
 
 export interface State {
-  readonly record: ImportRecord
+  readonly plan: StoredPlan
   readonly reader: ClusterReader
   readonly target: Target
   readonly server: ImportServer
@@ -65,12 +65,12 @@ export interface State {
  */
 export async function withState<T>(
   folder: string,
-  record: ImportRecord,
+  plan: StoredPlan,
   services: ImportServices,
   work: (state: State) => Promise<T>,
 ): Promise<T> {
   const reader = createClusterReader(services.fetch)
-  const { namespace, name } = record.accountSet
+  const { namespace, name } = plan.accountSet
   const set = await reader.get(`${ACCOUNT_SET_API_VERSION}/accountsets`, name, namespace)
   if (!set) {
     const apply = commandsFor(services).kubectl('apply', '-k', folder)
@@ -85,19 +85,17 @@ export async function withState<T>(
     )
   })
   return services.withServer(target, async (server) =>
-    work(await readState({ reader, target, server, set }, record, services)),
+    work(await readState({ reader, target, server, set }, plan, services)),
   )
 }
 
 async function readState(
   base: Pick<State, 'reader' | 'target' | 'server' | 'set'>,
-  record: ImportRecord,
+  plan: StoredPlan,
   { progress }: ImportServices,
 ): Promise<State> {
   const { reader, target, server, set } = base
-  const applications = await Promise.all(
-    record.applications.map((each) => readApplication(reader, set, each)),
-  )
+  const applications = await Promise.all(plan.applications.map((each) => readApplication(reader, set, each)))
   const inventory = await readInventory(
     reader,
     [target.namespace, ...applications.map(({ namespace }) => namespace)],
@@ -115,7 +113,7 @@ async function readState(
   const pastRuns = toSubjects(completed, topology, [])
 
   const users = []
-  for (const user of record.users) {
+  for (const user of plan.users) {
     const own = applications.filter(({ oldUsername }) => oldUsername === user.username)
     users.push({ ...user, applications: own, isRetired: await isRetired(user, own, base) })
   }
@@ -124,7 +122,7 @@ async function readState(
     subjects,
     progress,
     usernames: users.map(({ username }) => username),
-    recorded: await recallPasswords(record, { reader, inventory, topology }),
+    recorded: await recallPasswords(plan, { reader, inventory, topology }),
     ignored: applications.flatMap(({ strategy, loginObject, credentials }) =>
       strategy === 'keep' && !loginObject ? [] : (credentials?.password ?? []),
     ),
@@ -152,7 +150,7 @@ async function readState(
   }
   return {
     ...base,
-    record,
+    plan,
     server: { ...server, found: { ...server.found, sessions } },
     inventory,
     topology,
@@ -166,7 +164,7 @@ async function readState(
 async function readApplication(
   reader: ClusterReader,
   set: AccountSet,
-  application: RecordedApplication,
+  application: StoredApplication,
 ): Promise<ApplicationState> {
   const { namespace, login, entry } = application
   const loginObject = await reader.get(`${LOGIN_API_VERSION}/logins`, login, namespace)
@@ -214,7 +212,7 @@ export const hasOldPassword = (accounts: ApplicationState['accounts'], { status 
   })
 
 async function isRetired(
-  { username, retirement }: RecordedUser,
+  { username, retirement }: StoredUser,
   applications: readonly ApplicationState[],
   { server, set }: Pick<State, 'server' | 'set'>,
 ): Promise<boolean> {

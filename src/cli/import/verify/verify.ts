@@ -5,7 +5,7 @@ import { exitCodeOf, type ImportServices } from '../services.ts'
 import { oneLine } from '../wording.ts'
 import { type Assessment, assess, type FolderOptions } from './assess.ts'
 import { describeChecks, describeLockouts, describeStop, WAIVER } from './checklist.ts'
-import { readRecord } from './folder.ts'
+import { readPlan } from './folder.ts'
 import { hasOldPassword, keptApplicationOf, type State, type UserState, withState } from './state.ts'
 
 export interface VerifyOptions extends FolderOptions {
@@ -26,7 +26,7 @@ export function runVerify(options: VerifyOptions, services: ImportServices): Pro
     const hasPassed = options.requiresReady ? assessment.blockers.length === 0 : assessment.isEquivalent
     return hasPassed && assessment.lockouts.length === 0 ? 0 : 1
   }
-  const run = async () => withState(options.folder, await readRecord(options.folder), services, verify)
+  const run = async () => withState(options.folder, await readPlan(options.folder), services, verify)
   return exitCodeOf(services, run(), describeStop)
 }
 

@@ -2,7 +2,7 @@
 import { fullName } from '../../../k8s/crds/login.ts'
 import { type LoginAccount, listedAccounts } from '../accounts.ts'
 import type { ObservedState } from '../plan/step.ts'
-import { lastDelivery } from '../secret/record.ts'
+import { lastDelivery } from '../secret/last-delivery.ts'
 import type { Obstacle } from './obstacle.ts'
 
 /**

@@ -63,7 +63,7 @@ function adviseOnRestartBlocker({ restartBlocker }: Consumer, replace: string): 
 
 /**
  * Warns about a workload whose owner, such as an operator, may undo a restart by resetting the pod template. A restart
- * annotation that is still there proves that the owner does not. Unlike the track record, that proof lasts through the
+ * annotation that is still there proves that the owner does not. Unlike `LastRotation`, that proof lasts through the
  * next rotation, and `doctor` sees it too.
  */
 export function findUntestedOwner(

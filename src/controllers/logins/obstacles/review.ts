@@ -7,10 +7,10 @@ import type { ObservedState } from '../plan/step.ts'
 import { isScheduled } from '../schedule.ts'
 import { type Delivery, findStaleKeys, isUnfinished } from '../secret/secret.ts'
 import type { UntimedCondition } from '../status.ts'
+import { examineLastRotation } from './last-rotation.ts'
 import { type Obstacle, OPERATOR_REASONS } from './obstacle.ts'
 import { findObstacles } from './obstacles.ts'
 import { findLostAccess, withOperatorReports } from './operator-reports.ts'
-import { findTrackRecord } from './track-record.ts'
 
 /**
  * Runs the checks on the observed Login. For an account that is missing or does not consent, its name stands in for the
@@ -32,7 +32,7 @@ export function findLoginObstacles(
     consumers,
     staleKeys: findStaleKeys(secret),
     secretMetadata: secret?.metadata,
-    trackRecord: findTrackRecord(observed, consumers),
+    lastRotation: examineLastRotation(observed, consumers),
   })
 }
 
@@ -79,7 +79,7 @@ export function judgeNextRotation(
       ? `${separator}"mintonce doctor" lists ${others.length} more`
       : ''
   const { reason, blocks } = worst
-  // During a rotation there is no track record, so an obstacle that it had reduced to a warning would block again.
+  // During a rotation `LastRotation` is missing, so an obstacle that it had reduced to a warning would block again.
   const earlier = findCondition(observed.login, type)
   const wasWarning =
     earlier?.status === 'Unknown' && [reason, ...PRIORITY_WARNINGS].some((each) => each === earlier.reason)

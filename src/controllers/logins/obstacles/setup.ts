@@ -7,7 +7,7 @@ import type { LoginSpec } from '../../../k8s/crds/login.ts'
 import type { Consumer } from '../consumers/consumers.ts'
 import { ALL_KEYS } from '../consumers/uses.ts'
 import { hasUsername } from '../secret/placeholders.ts'
-import type { TrackRecord } from './track-record.ts'
+import type { LastRotation } from './last-rotation.ts'
 
 /** The input of the checks: a Login, its accounts and the consumers of its Secret. */
 export interface RotationSetup {
@@ -28,7 +28,7 @@ export interface RotationSetup {
   readonly staleKeys?: readonly string[]
   /** The `metadata` of the Secret, if it exists. */
   readonly secretMetadata?: unknown
-  readonly trackRecord?: TrackRecord | undefined
+  readonly lastRotation?: LastRotation | undefined
 }
 
 interface Templates extends Pick<RotationSetup, 'spec'> {

@@ -20,8 +20,8 @@ function abandonBeforeDelivery(
   const claim = readClaim(secret)
   const hasOtherAccount = login.spec.credentials.names.length > 1
   if (!claim || isListed(login, claim) || hasOtherAccount) return undefined
-  const record = { ...last, request: rotationRequest(login), abandonedAt: toTimestamp(now) }
-  return { do: 'abandon', secret: withClaim(render(login, secret, credentials, record), undefined) }
+  const delivery = { ...last, request: rotationRequest(login), abandonedAt: toTimestamp(now) }
+  return { do: 'abandon', secret: withClaim(render(login, secret, credentials, delivery), undefined) }
 }
 
 /**

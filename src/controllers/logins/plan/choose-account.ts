@@ -9,7 +9,7 @@ import {
   type LoginAccount,
   listedAccounts,
 } from '../accounts.ts'
-import { findClaim } from '../secret/record.ts'
+import { findClaim } from '../secret/last-delivery.ts'
 import { type Delivery, readDelivery } from '../secret/secret.ts'
 import { isRestoredAndUnread } from './restored-password.ts'
 import type { ObservedState } from './step.ts'

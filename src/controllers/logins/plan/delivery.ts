@@ -18,7 +18,7 @@ import type { Obstacle } from '../obstacles/obstacle.ts'
 import { findLostAccess } from '../obstacles/operator-reports.ts'
 import { describeBlock, findLoginObstacles } from '../obstacles/review.ts'
 import { hasNewRequest } from '../schedule.ts'
-import { findClaim, findUnrecorded, isBeforeFirstSecret } from '../secret/record.ts'
+import { findClaim, findUnrecorded, isBeforeFirstSecret } from '../secret/last-delivery.ts'
 import {
   type Delivery,
   readClaim,
@@ -331,7 +331,7 @@ function secretWith(observed: ObservedState, next: NextDelivery, password: NewPa
   const { account, last } = next
   // Pods that are waiting for their first Secret need no restart.
   const mayHaveOldPods = Boolean(secret || last || consumers?.some(({ hasStarted }) => hasStarted))
-  const record: Delivery = {
+  const delivery: Delivery = {
     namespace: account.namespace,
     name: account.name,
     id: password.id,
@@ -343,7 +343,7 @@ function secretWith(observed: ObservedState, next: NextDelivery, password: NewPa
     isRolling: mayHaveOldPods,
     retiring: findReplacedAccounts(observed, next).map(toPasswordRef),
   }
-  return withClaim(render(login, secret, password, record), undefined)
+  return withClaim(render(login, secret, password, delivery), undefined)
 }
 
 /** The accounts whose passwords must be revoked after this delivery. */

@@ -13,7 +13,7 @@ import { fullName, rotationRequest, secretName } from '../../../k8s/crds/login.t
 import type { Secret } from '../../../k8s/objects.ts'
 import { holds, isRejectedByEngine, isStale } from '../accounts.ts'
 import { findScheduleProblem, hasNewRequest } from '../schedule.ts'
-import { lastDelivery } from '../secret/record.ts'
+import { lastDelivery } from '../secret/last-delivery.ts'
 import { type Delivery, readClaim, readDelivery, readUserCredentials, render } from '../secret/secret.ts'
 import { nextRotationTime } from '../status.ts'
 import { abandonRotation } from './abandon.ts'

@@ -22,6 +22,6 @@ export function resumeAfterRestore(
   if (!consumers.some((consumer) => wasRestartedForOther(consumer, login, last))) return undefined
   // A server may have read a lone account's password only at its first start. A rotation would undo the restore of that one.
   const mayRotate = active.accountSet !== undefined || login.spec.credentials.names.length > 1
-  const record = { ...last, isRolling: true, ...(mayRotate && { wasRetired: true }) }
-  return { do: 'record', secret: render(login, secret, credentials, record) }
+  const delivery = { ...last, isRolling: true, ...(mayRotate && { wasRetired: true }) }
+  return { do: 'record', secret: render(login, secret, credentials, delivery) }
 }

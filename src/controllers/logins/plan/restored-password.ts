@@ -8,7 +8,7 @@ import { holds, type LoginAccount } from '../accounts.ts'
 import { type Consumer, isPod } from '../consumers/consumers.ts'
 import { findPasswordKeys } from '../consumers/password-keys.ts'
 import { takesAny } from '../consumers/uses.ts'
-import { findUnrecorded } from '../secret/record.ts'
+import { findUnrecorded } from '../secret/last-delivery.ts'
 import { type Delivery, type PasswordRef, readDelivery } from '../secret/secret.ts'
 import type { ObservedState } from './step.ts'
 

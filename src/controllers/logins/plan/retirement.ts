@@ -8,7 +8,7 @@ import { describeOldPods, findOldConsumers, findOldUntil } from '../consumers/ol
 import { chooseRestartTimes } from '../consumers/restart-at.ts'
 import { findLockouts } from '../health/lockouts.ts'
 import { addRestarts } from '../health/restarts.ts'
-import { findUnrecorded } from '../secret/record.ts'
+import { findUnrecorded } from '../secret/last-delivery.ts'
 import { type Delivery, isUnfinished, readClaim, render } from '../secret/secret.ts'
 import { withoutSessionWait } from '../secret/session-wait.ts'
 import { awaitFormerAccountSet, isOfFormerAccountSet } from './former-account-set.ts'
@@ -48,8 +48,8 @@ export function retireStrayPasswords(
     return other !== active && isOurs && other.consents && other.origin === 'Minted'
   })
   if (strays.length === 0) return undefined
-  const record = { ...last, isRolling: true, retiring: strays.map(toPasswordRef) }
-  return { do: 'record', secret: render(login, secret, credentials, record) }
+  const delivery = { ...last, isRolling: true, retiring: strays.map(toPasswordRef) }
+  return { do: 'record', secret: render(login, secret, credentials, delivery) }
 }
 
 /** Restarts the workloads, and waits until no pod can hold an earlier password. */

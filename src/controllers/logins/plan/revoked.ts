@@ -7,7 +7,7 @@
 import { fullName, isSameName, type Login, rotationRequest } from '../../../k8s/crds/login.ts'
 import { hasLivePassword, holds, isStale, type LoginAccount, toPasswordRef } from '../accounts.ts'
 import { hasNewRequest } from '../schedule.ts'
-import { findUnrecorded } from '../secret/record.ts'
+import { findUnrecorded } from '../secret/last-delivery.ts'
 import { type ClaimAnswers, type Delivery, readClaim, withClaim } from '../secret/secret.ts'
 import { hasOlderSecret, listStillRetiring, predatesDelivery } from './restored-password.ts'
 import { type LoginStep, type ObservedState, stopWith } from './step.ts'

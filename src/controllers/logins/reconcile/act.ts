@@ -5,7 +5,7 @@ import { fullName, type LoginStatus, secretName } from '../../../k8s/crds/login.
 import type { Secret } from '../../../k8s/objects.ts'
 import { isStale, type LoginAccount, toPasswordRef } from '../accounts.ts'
 import { isRotation, type LoginStep, type MintCause, type ObservedState } from '../plan/step.ts'
-import { isBeforeFirstSecret, keepDelivering, lastDelivery } from '../secret/record.ts'
+import { isBeforeFirstSecret, keepDelivering, lastDelivery } from '../secret/last-delivery.ts'
 import { type State, state } from '../status.ts'
 import type { PartialObservation } from './observe.ts'
 import { announce } from './report.ts'

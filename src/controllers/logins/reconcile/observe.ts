@@ -12,7 +12,7 @@ import type { Secret } from '../../../k8s/objects.ts'
 import { type Accounts, holds, isListed, type LoginAccount, outOfReach, toAccount } from '../accounts.ts'
 import { CHECKS_NEEDED } from '../plan/sessions.ts'
 import type { ObservedState } from '../plan/step.ts'
-import { findClaim, findUnrecorded, lastDelivery } from '../secret/record.ts'
+import { findClaim, findUnrecorded, lastDelivery } from '../secret/last-delivery.ts'
 import { type MintClaim, readDelivery, recordedPasswords } from '../secret/secret.ts'
 import { type LoginServices, type Memory, unwrap, within } from './services.ts'
 

@@ -12,7 +12,7 @@ import {
 } from '../../../k8s/crds/login.ts'
 import { type EventContent, sendEvent } from '../../runtime/report.ts'
 import { requestBeforeRevoke } from '../plan/revoked.ts'
-import { keepDelivering, lastDelivery } from '../secret/record.ts'
+import { keepDelivering, lastDelivery } from '../secret/last-delivery.ts'
 import { nextStatus, REASONS, type Reviews, type State, state } from '../status.ts'
 import type { PartialObservation } from './observe.ts'
 import type { LoginServices } from './services.ts'

@@ -11,7 +11,7 @@ import { findOldConsumers } from '../consumers/old-pods.ts'
 import { hasRestartAt } from '../consumers/restart-at.ts'
 import { hasReached } from '../consumers/watches.ts'
 import type { ObservedState } from '../plan/step.ts'
-import { lastDelivery } from '../secret/record.ts'
+import { lastDelivery } from '../secret/last-delivery.ts'
 import type { Memory } from './services.ts'
 
 /** How long to wait for a watch to show the restarts that this process has made. */

@@ -15,7 +15,7 @@ import {
   restartAnnotation,
 } from '../consumers/consumers.ts'
 import type { LoginStep, ObservedState } from '../plan/step.ts'
-import { lastDelivery } from '../secret/record.ts'
+import { lastDelivery } from '../secret/last-delivery.ts'
 import { findRolloutConsumers, lacksRestart } from './rollout-watch.ts'
 import type { LoginServices, Memory } from './services.ts'
 

@@ -1,6 +1,6 @@
 /**
  * The Secret of a Login: the data that the application reads, and the record and the claim from which the next
- * reconciliation continues. `record.ts` combines those two with the Login status.
+ * reconciliation continues. `last-delivery.ts` combines those two with the Login status.
  */
 import { hash } from 'node:crypto'
 import { CA_KEY, type ClientTls, toClientTls } from '../../../core/client-tls.ts'
@@ -16,7 +16,7 @@ import type { UserCredentials } from './user-credentials.ts'
 
 /** Names the Login that may write the Secret. */
 export const LOGIN_LABEL = `${GROUP}/login`
-const RECORD = `${GROUP}/record`
+const DELIVERY_RECORD = `${GROUP}/record`
 const CLAIM = `${GROUP}/claim`
 
 /** A Credential and the `status.password.id` of one of its passwords. A manually set password has an empty id. */
@@ -109,7 +109,12 @@ export const isValidName = ({ namespace, name }: Name): boolean =>
 
 /** Parses the record annotation of the Secret. Returns undefined if the record is missing or damaged. */
 export function readDelivery(secret: Secret | undefined): Delivery | undefined {
-  const { digest: _digest, keys: _keys, tlsMode, ...record } = read(STORED, annotation(secret, RECORD))
+  const {
+    digest: _digest,
+    keys: _keys,
+    tlsMode,
+    ...record
+  } = read(STORED, annotation(secret, DELIVERY_RECORD))
   const { revision = Number.NaN, isRolling = false, retiring } = record
   if (!isValidName(record) || !Number.isSafeInteger(revision) || !parseTimestamp(record.at)) return undefined
   return {
@@ -125,14 +130,14 @@ export function readDelivery(secret: Secret | undefined): Delivery | undefined {
 
 /** Whether `render` has written the key `ca.crt`. The Secret's metadata is enough to tell. */
 export const hasOwnCa = (secret: Secret | undefined): boolean =>
-  read(STORED, annotation(secret, RECORD)).keys.data.includes(CA_KEY)
+  read(STORED, annotation(secret, DELIVERY_RECORD)).keys.data.includes(CA_KEY)
 
 export const readOwnCa = (secret: Secret | undefined): string | undefined =>
   hasOwnCa(secret) ? decodeData(secret?.data?.[CA_KEY]) : undefined
 
 /** Reads the username and password from the Secret. Returns undefined unless they are the ones that were delivered. */
 export function readUserCredentials(secret: Secret | undefined): UserCredentials | undefined {
-  const { id, digest } = read(STORED, annotation(secret, RECORD))
+  const { id, digest } = read(STORED, annotation(secret, DELIVERY_RECORD))
   const [username = '', password = ''] = ['username', 'password'].map((key) =>
     decodeData(secret?.data?.[key]),
   )
@@ -143,7 +148,7 @@ export function readUserCredentials(secret: Secret | undefined): UserCredentials
 export function findStaleKeys(secret: Secret | undefined): readonly string[] {
   const credentials = readUserCredentials(secret)
   if (!credentials) return []
-  const ours = read(STORED, annotation(secret, RECORD)).keys.data
+  const ours = read(STORED, annotation(secret, DELIVERY_RECORD)).keys.data
   return Object.entries(secret?.data ?? {})
     .filter(([key, value]) => !ours.includes(key) && decodeData(value)?.includes(credentials.password))
     .map(([key]) => key)
@@ -213,7 +218,7 @@ export function render(
     return value === undefined ? [] : [[key, value]]
   })
 
-  const before = read(STORED, annotation(current, RECORD)).keys
+  const before = read(STORED, annotation(current, DELIVERY_RECORD)).keys
   const keys = {
     data: sortedKeys(templates),
     labels: sortedKeys(labels),
@@ -252,7 +257,7 @@ export function render(
       }),
       annotations: replace(current?.metadata.annotations, before.annotations, {
         ...annotations,
-        [RECORD]: JSON.stringify(record),
+        [DELIVERY_RECORD]: JSON.stringify(record),
       }),
     },
     data: replace(current?.data, before.data, Object.fromEntries(values)),

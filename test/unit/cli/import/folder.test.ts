@@ -15,8 +15,8 @@ import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
 import { describe, expect, onTestFinished, test } from 'vitest'
 import { updateLoginsFile } from '../../../../src/cli/import/finish/logins-file.ts'
-import { type ImportRecord, writeRecord } from '../../../../src/cli/import/record.ts'
-import { readRecord } from '../../../../src/cli/import/verify/folder.ts'
+import { type StoredPlan, serializePlan } from '../../../../src/cli/import/stored-plan.ts'
+import { readPlan } from '../../../../src/cli/import/verify/folder.ts'
 import type { ApplicationState } from '../../../../src/cli/import/verify/state.ts'
 import type { Anything } from '../../../support/kube.ts'
 import { pathOf } from '../../../support/samples/stored-grants.ts'
@@ -41,7 +41,7 @@ const ENCODINGS = [
 ] as const
 
 describe('import.json', () => {
-  const RECORD: ImportRecord = {
+  const PLAN: StoredPlan = {
     accountSet: { namespace: 'db', name: 'shop' },
     applications: [
       {
@@ -65,17 +65,16 @@ describe('import.json', () => {
     ],
     helmRevisions: [],
   }
-  const TEXT = writeRecord(RECORD)
-  const read = async (content: string | Uint8Array) =>
-    readRecord(await folderWith({ 'import.json': content }))
-  function edited(edit: (record: Anything) => unknown): string {
-    const record = JSON.parse(TEXT)
-    edit(record)
-    return JSON.stringify(record)
+  const TEXT = serializePlan(PLAN)
+  const read = async (content: string | Uint8Array) => readPlan(await folderWith({ 'import.json': content }))
+  function edited(edit: (plan: Anything) => unknown): string {
+    const plan = JSON.parse(TEXT)
+    edit(plan)
+    return JSON.stringify(plan)
   }
 
   test.each(ENCODINGS)('is read with %s', async (_, encode) => {
-    expect(await read(encode(TEXT))).toMatchObject(RECORD)
+    expect(await read(encode(TEXT))).toMatchObject(PLAN)
   })
 
   test('of a newer version is not used', async () => {
@@ -106,8 +105,8 @@ describe('import.json', () => {
       'accountset.yaml': '',
       'README.md': '`mintonce import` wrote this folder.',
     })
-    await expect(readRecord(folder)).rejects.toThrow("import.json does not exist: restore the folder's files")
-    await expect(readRecord(join(folder, 'other'))).rejects.toThrow('give the folder that')
+    await expect(readPlan(folder)).rejects.toThrow("import.json does not exist: restore the folder's files")
+    await expect(readPlan(join(folder, 'other'))).rejects.toThrow('give the folder that')
   })
 })
 
@@ -121,7 +120,7 @@ describe('a folder of version 0.5.0', () => {
     }
     return folder
   }
-  const RECORD = {
+  const PLAN = {
     accountSet: { namespace: 'blog', name: 'blog' },
     applications: [
       {
@@ -146,21 +145,21 @@ describe('a folder of version 0.5.0', () => {
   }
 
   test.each(ENCODINGS)('is read with %s', async (_, encode) => {
-    expect(await readRecord(await copyWith(encode))).toMatchObject(RECORD)
+    expect(await readPlan(await copyWith(encode))).toMatchObject(PLAN)
   })
 
   test('is read without its comments, and without its patches', async () => {
-    expect(await readRecord(await copyWith((text) => text.replace(/^ +#.*\n/gm, '')))).toMatchObject(RECORD)
+    expect(await readPlan(await copyWith((text) => text.replace(/^ +#.*\n/gm, '')))).toMatchObject(PLAN)
     const folder = await copyWith((text) => text)
     await rm(join(folder, 'patches'), { recursive: true })
-    expect(await readRecord(folder)).toMatchObject(RECORD)
+    expect(await readPlan(folder)).toMatchObject(PLAN)
   })
 
   test('does not include entries that were added later', async () => {
     const added =
       '    - { name: report, adopt: true }\n    - { name: api, access: read, deliverTo: blog/api }\n'
     const folder = await copyWith((text) => text.replace('  accounts:\n', `$&${added}`))
-    expect(await readRecord(folder)).toMatchObject(RECORD)
+    expect(await readPlan(folder)).toMatchObject(PLAN)
   })
 
   test.each([
@@ -174,7 +173,7 @@ describe('a folder of version 0.5.0', () => {
     ],
     ['kind: AccountSet', 'kind: Other', 'exactly one AccountSet'],
   ])('is not guessed at if "%s" becomes "%s"', async (before, after, what) => {
-    const reading = readRecord(await copyWith((text) => text.replace(before, after)))
+    const reading = readPlan(await copyWith((text) => text.replace(before, after)))
     await expect(reading).rejects.toThrow(`was written by mintonce 0.5.0, and does not show ${what}`)
   })
 })

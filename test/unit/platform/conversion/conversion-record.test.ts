@@ -1,17 +1,17 @@
 import { beforeEach, expect, test } from 'vitest'
 import {
+  changeConversionRecord,
+  type EntryChange,
+  MAX_ENTRIES,
+  readConversionRecord,
+  SHARD_NAMES,
+} from '../../../../src/platform/conversion/conversion-record.ts'
+import {
   chartVersionOf,
   type RecordedRelease,
   shortSkips,
   writeEntry,
-} from '../../../../src/platform/conversion/record.ts'
-import {
-  changeRecord,
-  type EntryChange,
-  MAX_ENTRIES,
-  RECORD_NAMES,
-  readConversionRecord,
-} from '../../../../src/platform/conversion/record-store.ts'
+} from '../../../../src/platform/conversion/recorded-release.ts'
 import { hintOf } from '../../../../src/platform/conversion/skip-causes.ts'
 import { Cluster, RECORD, STARTED_AT, TENANT } from '../../../support/in-memory/conversion-cluster.ts'
 import type { Anything } from '../../../support/kube.ts'
@@ -30,7 +30,10 @@ const ENTRY: RecordedRelease = {
 
 const range = (length: number) => Array.from({ length }, (_, index) => index)
 const change = (numbers: readonly number[], to: EntryChange = () => ENTRY) =>
-  changeRecord(cluster.services('hook'), new Map(numbers.map((number) => [`${TENANT}.r${number}`, to])))
+  changeConversionRecord(
+    cluster.services('hook'),
+    new Map(numbers.map((number) => [`${TENANT}.r${number}`, to])),
+  )
 const size = async () =>
   ((await readConversionRecord(cluster.services('hook'))) as Anything).value.releases.size
 /** The ConfigMaps written since the last call. */
@@ -38,17 +41,17 @@ const written = () => cluster.calls.splice(0).flatMap((call) => /^P.*?"name":"(.
 
 test('the record overflows into more ConfigMaps, and only those that change are written', async () => {
   await change(range(2 * MAX_ENTRIES + 1))
-  expect(written()).toEqual(RECORD_NAMES.slice(0, 3))
+  expect(written()).toEqual(SHARD_NAMES.slice(0, 3))
   await change([7], () => undefined)
   await change([2 * MAX_ENTRIES], () => ({ ...ENTRY, chartVersion: '2' }))
   await change([MAX_ENTRIES])
   await change([9999])
-  expect(written()).toEqual([RECORD_NAMES[0], RECORD_NAMES[2], RECORD_NAMES[0]])
+  expect(written()).toEqual([SHARD_NAMES[0], SHARD_NAMES[2], SHARD_NAMES[0]])
   expect(await size()).toBe(2 * MAX_ENTRIES + 1)
 })
 
 test('nothing is written if it would need more ConfigMaps than the Roles name', async () => {
-  const most = RECORD_NAMES.length * MAX_ENTRIES
+  const most = SHARD_NAMES.length * MAX_ENTRIES
   expect(await change(range(most + 1))).toMatchObject({
     failure: { call: `keep more than ${most} releases` },
   })

@@ -1,6 +1,6 @@
 /**
- * The track record lists the workloads that came through the last rotation. The checks see only manifests and can be
- * wrong, so the track record turns some of their blocking obstacles into warnings.
+ * Finds the workloads that came through the last rotation. The checks see only manifests and can be wrong, so this
+ * evidence turns some of their blocking obstacles into warnings.
  */
 
 import { fullName, type Login } from '../../../k8s/crds/login.ts'
@@ -14,10 +14,10 @@ import {
   restartAnnotation,
 } from '../consumers/consumers.ts'
 import type { ObservedState } from '../plan/step.ts'
-import { lastDelivery } from '../secret/record.ts'
+import { lastDelivery } from '../secret/last-delivery.ts'
 import { type Delivery, isUnfinished } from '../secret/secret.ts'
 
-export interface TrackRecord {
+export interface LastRotation {
   /** The workloads that have come through the last rotation and are ready, as kubectl names them. */
   readonly workloads: ReadonlySet<string>
   /** Whether the last rotation changed the username. If not, it cannot have revealed a fixed username. */
@@ -25,10 +25,10 @@ export interface TrackRecord {
 }
 
 /** Undefined if the last delivery is the first or is unfinished, or if its account has lost the password. */
-export function findTrackRecord(
+export function examineLastRotation(
   { login, secret, accounts }: ObservedState,
   consumers: readonly Consumer[],
-): TrackRecord | undefined {
+): LastRotation | undefined {
   const last = lastDelivery(login, secret)
   if (!last || last.revision < 2 || isUnfinished(last)) return undefined
   const active = accounts.get(fullName(last))

@@ -1,5 +1,5 @@
 /**
- * The format of one entry in the conversion record (`record-store.ts`). The hook records a release's chart version, so
+ * The format of one entry in the conversion record (`conversion-record.ts`). The hook records a release's chart version, so
  * that the job can tell when the chart has changed. Both add what they skipped, truncated to keep the entry small.
  */
 import { isObject, listAt, parseJson, textAt, textsOf } from '../../core/json.ts'
@@ -37,9 +37,9 @@ const MAX_MESSAGE_BYTES = 200
 const MAX_NOT_ROTATED_BYTES = 200
 
 /** Returns a release's key in the record. It is unambiguous, because a namespace cannot contain a dot. */
-export const recordKeyOf = (namespace: string, release: string): string => `${namespace}.${release}`
+export const keyOfRelease = (namespace: string, release: string): string => `${namespace}.${release}`
 
-/** The inverse of `recordKeyOf`. A malformed key gives an empty name. */
+/** The inverse of `keyOfRelease`. A malformed key gives an empty name. */
 export function releaseOfKey(key: string): ReleaseName {
   const [namespace = '', ...rest] = key.split('.')
   return { namespace, release: rest.join('.') }

@@ -10,7 +10,7 @@ import { ImportError } from './findings.ts'
 import type { ReleaseRef } from './helm/releases.ts'
 import { type Connection, changesUsername, type Retirement, STRATEGIES, type Strategy } from './plan.ts'
 
-export const RECORD_FILE = 'import.json'
+export const PLAN_FILE = 'import.json'
 const FORMAT_VERSION = 1
 
 /**
@@ -19,7 +19,7 @@ const FORMAT_VERSION = 1
  */
 export type IntendedDifference = 'admin-powers' | 'query-cancellation'
 
-export interface RecordedApplication {
+export interface StoredApplication {
   readonly namespace: string
   /** The name of its Login, and of that Login's Secret. */
   readonly login: string
@@ -39,7 +39,7 @@ export interface PasswordSource extends KeyRef {
   readonly isWholeValue: boolean
 }
 
-export interface RecordedUser {
+export interface StoredUser {
   readonly username: string
   /** How the user's old password is revoked. Undefined for an admin user. */
   readonly retirement?: Retirement | undefined
@@ -48,10 +48,10 @@ export interface RecordedUser {
   readonly outsideAddresses: readonly string[]
 }
 
-export interface ImportRecord {
+export interface StoredPlan {
   readonly accountSet: { readonly namespace: string; readonly name: string }
-  readonly applications: readonly RecordedApplication[]
-  readonly users: readonly RecordedUser[]
+  readonly applications: readonly StoredApplication[]
+  readonly users: readonly StoredUser[]
   /**
    * The revisions of the Helm releases at the time of the import. They have the old password, also after an upgrade has
    * deleted its Secret.
@@ -63,8 +63,8 @@ export interface ImportRecord {
  * Returns the text of import.json. Special characters are escaped, so that any text in it stays on its line and cannot
  * control a terminal.
  */
-export const writeRecord = (record: ImportRecord): string =>
-  `${JSON.stringify({ formatVersion: FORMAT_VERSION, ...record }, undefined, 2).replace(
+export const serializePlan = (plan: StoredPlan): string =>
+  `${JSON.stringify({ formatVersion: FORMAT_VERSION, ...plan }, undefined, 2).replace(
     /[\u007f-\u009f\u2028-\u202e\u2066-\u2069\ufeff]/g,
     (unit) => `\\u${unit.charCodeAt(0).toString(16).padStart(4, '0')}`,
   )}\n`
@@ -97,7 +97,7 @@ const STORED = {
 }
 
 /** Parses import.json, and throws if it is damaged or from a newer version. `path` is only used in messages. */
-export function parseRecord(text: string, path: string): ImportRecord {
+export function parsePlan(text: string, path: string): StoredPlan {
   const damaged = (damage: string) =>
     new ImportError(`${path} is damaged: ${damage}. Restore the file as import wrote it`)
   const json = parseJson(text)
@@ -110,10 +110,10 @@ export function parseRecord(text: string, path: string): ImportRecord {
     ...user,
     retirement: user.retirement.by || user.retirement.username ? user.retirement : undefined,
   }))
-  const record = { ...stored, users } as ImportRecord
-  const damage = findWrongType(json, stored, '') ?? findDamage(record)
+  const plan = { ...stored, users } as StoredPlan
+  const damage = findWrongType(json, stored, '') ?? findDamage(plan)
   if (damage !== undefined) throw damaged(damage)
-  return record
+  return plan
 }
 
 /**
@@ -134,7 +134,7 @@ function findWrongType(json: unknown, typed: unknown, field: string): string | u
     .find(Boolean)
 }
 
-function findDamage({ accountSet, applications, users }: ImportRecord): string | undefined {
+function findDamage({ accountSet, applications, users }: StoredPlan): string | undefined {
   if (!isDnsLabel(accountSet.namespace) || !isDnsSubdomain(accountSet.name)) return 'accountSet is not valid'
   const application = applications.findIndex(
     ({ namespace, login, entry, oldUsername, strategy, connections }) =>

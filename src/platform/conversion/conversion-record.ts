@@ -1,13 +1,13 @@
 /**
  * Reads and writes the conversion record, in which `mintonce convert hook` and `mintonce convert job` keep one entry
- * for each HelmRelease (`record.ts`). The record is spread over several ConfigMaps, called shards.
+ * for each HelmRelease (`recorded-release.ts`). The record is spread over several ConfigMaps, called shards.
  */
 import { isSameJson } from '../../core/json.ts'
 import { fail, ok, type Result } from '../../core/result.ts'
 import type { StoredConfigMap } from '../../k8s/conversion-kube.ts'
 import type { KubeCallOptions } from '../../k8s/kube.ts'
 import { isRace } from '../sync/carry-out.ts'
-import { type RecordedRelease, readEntry, releaseOfKey, writeEntry } from './record.ts'
+import { type RecordedRelease, readEntry, releaseOfKey, writeEntry } from './recorded-release.ts'
 import { type ConvertServices, MAX_CONFLICTS } from './services.ts'
 
 /** The most entries in one ConfigMap. This many of the largest size fit into its 1 MiB. */
@@ -16,12 +16,12 @@ export const MAX_ENTRIES = 700
 const MAX_SHARDS = 10
 
 /** The record's ConfigMaps in the platform's namespace. Each overflows into the next. */
-export const RECORD_NAMES: readonly string[] = Array.from({ length: MAX_SHARDS }, (_, shard) =>
+export const SHARD_NAMES: readonly string[] = Array.from({ length: MAX_SHARDS }, (_, shard) =>
   shard === 0 ? 'credential-conversion' : `credential-conversion-${shard}`,
 )
 
 interface ConversionRecord {
-  /** The entries, by `recordKeyOf`. */
+  /** The entries, by `keyOfRelease`. */
   readonly releases: ReadonlyMap<string, RecordedRelease>
   /** Entries with a corrupt key or value, as `ConfigMap/key`. */
   readonly unreadable: readonly string[]
@@ -55,7 +55,7 @@ export async function readConversionRecord(
  * Applies the changes with one conditional write per ConfigMap, and leaves corrupt entries alone. Batch the
  * changes: etcd keeps a copy of the whole object for each write.
  */
-export async function changeRecord(
+export async function changeConversionRecord(
   services: ConvertServices,
   changes: ReadonlyMap<string, EntryChange>,
   options: KubeCallOptions = {},
@@ -80,7 +80,7 @@ async function changeOnce(
     return fail({ reason: 'kube_invalid', call: `keep more than ${MAX_SHARDS * MAX_ENTRIES} releases` })
   }
   const { conversionKube, platformNamespace } = services
-  for (const [index, name] of RECORD_NAMES.entries()) {
+  for (const [index, name] of SHARD_NAMES.entries()) {
     const current = shards.value[index]
     const data = Object.fromEntries(planned[index] ?? [])
     if (isSameJson(data, current?.data ?? {})) continue
@@ -119,7 +119,7 @@ async function readShards(
   options: KubeCallOptions,
 ): Promise<Result<readonly StoredConfigMap[]>> {
   const shards: StoredConfigMap[] = []
-  for (const name of RECORD_NAMES) {
+  for (const name of SHARD_NAMES) {
     const read = await conversionKube.getConfigMap(platformNamespace, name, options)
     if (!read.ok) return read
     if (read.value === undefined) break

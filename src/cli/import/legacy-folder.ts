@@ -1,5 +1,5 @@
 /**
- * Derives the import record from a folder of version 0.5.0, which has no import.json. It plans only the revocations
+ * Derives the stored plan from a folder of version 0.5.0, which has no import.json. It plans only the revocations
  * listed in the README of the folder, and never guesses which user an application had.
  */
 import type { Json } from '../../core/json.ts'
@@ -10,7 +10,7 @@ import { isSecret, podSpecOf } from '../../k8s/pods/spec.ts'
 import { parseConnectionString } from './evidence/connection-strings.ts'
 import { ImportError } from './findings.ts'
 import type { Connection, Retirement, Strategy } from './plan.ts'
-import type { ImportRecord, RecordedApplication } from './record.ts'
+import type { StoredApplication, StoredPlan } from './stored-plan.ts'
 import { distinct, listOf } from './wording.ts'
 
 export interface LegacyFolder {
@@ -51,7 +51,7 @@ const unclear = ({ path }: LegacyFolder, what: string): ImportError =>
 const matchesIn = (text: string, pattern: RegExp): readonly string[] =>
   [...text.matchAll(pattern)].map(([, group = '']) => group)
 
-export function deriveRecord(folder: LegacyFolder): ImportRecord {
+export function derivePlan(folder: LegacyFolder): StoredPlan {
   const sets = folder.manifests.filter(({ kind }) => kind === 'AccountSet')
   const set = read(ACCOUNT_SET, sets[0])
   const { metadata, spec } = set
@@ -143,7 +143,7 @@ function commentsOn({ accountSetText }: LegacyFolder, { name }: Entry): string {
   return above.slice(above.findLastIndex((line) => !line.startsWith('#')) + 1).join('\n')
 }
 
-function toApplication(folder: LegacyFolder, move: Move, database: string): RecordedApplication {
+function toApplication(folder: LegacyFolder, move: Move, database: string): StoredApplication {
   const { entry, strategy, oldUsername, retirement } = move
   const [namespace = '', login = ''] = entry.deliverTo.split('/')
   // A workload that had to be moved manually has no patch.
