@@ -23,7 +23,7 @@ import type { Kube } from './k8s/kube.ts'
 import type { Send } from './k8s/send.ts'
 import { createPlatformAccounts } from './platform/accounts/platform-accounts.ts'
 import type { PlatformServices } from './platform/services.ts'
-import { sweep } from './platform/sync/sweep.ts'
+import { syncAll } from './platform/sync/sync-all.ts'
 import { VERSION } from './version.ts'
 
 /** What differs from one runtime to the next. */
@@ -123,7 +123,7 @@ export function createServices(
     authorize: createAuthorize({ kube }),
     graceMs: settings.graceMs,
     self: createSelf(kube),
-    sweep,
+    syncAll,
     anchors: settings.anchors,
     hasTrustAnchors: settings.anchors !== undefined,
     eventSender: createEventSender(settings.eventSenders, { kube, log }),

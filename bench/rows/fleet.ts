@@ -10,7 +10,7 @@ import { inClusterSend } from '../../src/k8s/node-in-cluster.ts'
 import { createPlatformAccounts } from '../../src/platform/accounts/platform-accounts.ts'
 import { kindsToConvert } from '../../src/platform/conversion/definitions.ts'
 import { hook } from '../../src/platform/conversion/hook.ts'
-import { sweep as sweepOnce } from '../../src/platform/sync/sweep.ts'
+import { syncAll } from '../../src/platform/sync/sync-all.ts'
 import { landed } from '../../test/contract/syncing.ts'
 import { releaseOf } from '../../test/contract/tenant.ts'
 import { exampleDefinitions } from '../../test/support/backends/manifests.ts'
@@ -55,7 +55,7 @@ const fleet = shared(async (bench) => {
   await forEach(names, (name) => tenant.release('MariaDB', name, withUsers(USERS)))
   bench.doing('creating their accounts')
   // A sweep seeds only releases that are not deployed yet.
-  await sweepOnce(await createServices(bench), { by: 'bench' })
+  await syncAll(await createServices(bench), { by: 'bench' })
   await forEach(names, (name) =>
     tenant.admin.change(
       `${RELEASES}/namespaces/${tenant.namespace}/helmreleases/mariadb-${name}/status`,
@@ -104,7 +104,7 @@ export const sweep: Row = async (bench) => {
   const [services, { bare }] = [await createServices(bench), await controlPlane(bench)]
   const ours = () =>
     timed(async () => {
-      const swept = await sweepOnce(services, { by: 'bench' })
+      const swept = await syncAll(services, { by: 'bench' })
       const isIdle =
         swept.ok && swept.value.releases >= releases && swept.value.synced + swept.value.failures === 0
       if (!isIdle) throw new Error(`the sweep was not idle: ${JSON.stringify(swept)}`)

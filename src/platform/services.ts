@@ -8,10 +8,10 @@ import { ok, type Result } from '../core/result.ts'
 import type { DefinitionLookup } from '../definitions/lookup.ts'
 import { immediateEmitter } from '../handlers/emit.ts'
 import type { Services } from '../handlers/services.ts'
-import type { SweepOptions } from './sync/sweep.ts'
 import type { SyncServices } from './sync/sync.ts'
+import type { SyncAllOptions } from './sync/sync-all.ts'
+import type { AnchorsReport } from './trust-anchor/reconcile-all.ts'
 import type { AnchorServices, AnchorSettings } from './trust-anchor/services.ts'
-import type { AnchorSweepReport } from './trust-anchor/sweep.ts'
 
 /** The dependencies of the platform routes and commands. */
 export interface PlatformServices extends Services {
@@ -21,7 +21,7 @@ export interface PlatformServices extends Services {
   /** The mint service's own username, for a credential's history. */
   readonly self: () => Promise<Result<string>>
   /** Syncs all releases. */
-  readonly sweep: (services: SyncServices, options: SweepOptions) => Promise<Result<unknown>>
+  readonly syncAll: (services: SyncServices, options: SyncAllOptions) => Promise<Result<unknown>>
   /** The enabled ways to declare a CA. Undefined if trust anchors are off. */
   readonly anchors: AnchorSettings | undefined
   /** Authenticates the sender of an event or a tick. Undefined if no senders are configured. */
@@ -51,14 +51,14 @@ export function anchorServicesWith(services: AnchorParts, later: Later): AnchorS
 }
 
 /** Reconciles every declared CA. Returns undefined if trust anchors are off. */
-export async function sweepAnchorsWith(
+export async function reconcileAllAnchorsWith(
   services: AnchorParts,
   later: Later,
   options: { readonly signal?: AbortSignal },
-): Promise<Result<AnchorSweepReport | undefined>> {
+): Promise<Result<AnchorsReport | undefined>> {
   const anchors = anchorServicesWith(services, later)
   if (anchors === undefined) return ok(undefined)
   // Loaded on demand, because minting never parses certificates.
-  const { sweepAnchors } = await import('./trust-anchor/sweep.ts')
-  return sweepAnchors(anchors, options)
+  const { reconcileAllAnchors } = await import('./trust-anchor/reconcile-all.ts')
+  return reconcileAllAnchors(anchors, options)
 }

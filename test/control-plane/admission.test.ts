@@ -34,7 +34,7 @@ import {
   remove,
   secrets,
   send,
-  sweepAt,
+  syncAllAt,
   tenant,
   useWebhooks,
   WEB,
@@ -65,7 +65,7 @@ test('all Secrets exist when the create returns, and live exactly as long as the
   expect(await accountSecrets()).toHaveLength(count)
   await collectorHasPassed()
   // After a retry, only a sync adopts the seeds of the earlier attempts.
-  if (wasRetried) await sweepAt(Date.now())
+  if (wasRetried) await syncAllAt(Date.now())
   const seed = { metadata: { annotations: marks({ 'release-uid': body.metadata.uid }) } }
   expect(await accountSecrets()).toMatchObject(Array(count).fill(seed))
   await adopted()
@@ -75,7 +75,7 @@ test('all Secrets exist when the create returns, and live exactly as long as the
   await expect.poll(accountSecrets, { timeout: 90_000, interval: 1000 }).toEqual([])
 })
 
-test('the seed of a rejected create request is reused, and swept a grace period after its last use', async () => {
+test('the seed of a rejected create request is reused, and deleted a grace period after its last use', async () => {
   const other = await startOtherWebhook(api.plane)
   try {
     other.refuse(true)
@@ -86,9 +86,9 @@ test('the seed of a rejected create request is reused, and swept a grace period 
     // The API server records whole seconds.
     await sleep(1100)
     expect((await create()).status).toBe(400)
-    await sweepAt(Date.parse(metadata.creationTimestamp) + GRACE_MS)
+    await syncAllAt(Date.parse(metadata.creationTimestamp) + GRACE_MS)
     expect(await accountSecrets()).toMatchObject([{ data, metadata: { uid: metadata.uid } }])
-    await sweepAt(Date.now() + GRACE_MS)
+    await syncAllAt(Date.now() + GRACE_MS)
     expect(await accountSecrets()).toEqual([])
   } finally {
     await other.stop()

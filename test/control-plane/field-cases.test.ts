@@ -19,7 +19,7 @@ import {
   postgres,
   secrets,
   send,
-  sweepAt,
+  syncAllAt,
   tenant,
   useWebhooks,
   WEB,
@@ -75,7 +75,7 @@ test('adopting and marking keep what others wrote, and shorten a huge history', 
   const metadata = { labels: { team: 'x' }, annotations: { note: 'y' }, finalizers: ['example.com/hold'] }
   const data = { extra: 'eg==' }
   await send('PATCH', tenant.secretPath(WEB), { data, metadata: { ...metadata, ownerReferences: [owner] } })
-  await sweepAt()
+  await syncAllAt()
   await patchUsers({ web: null })
   await land()
   await tenant.admin.change(tenant.secretPath(WEB), ({ metadata: { annotations } }) => {
@@ -83,7 +83,7 @@ test('adopting and marking keep what others wrote, and shorten a huge history', 
     const room = 262_144 - Object.entries(annotations).flat().join('').length
     annotations['credentials.cozystack.io/history'] += ' '.repeat(room)
   })
-  await sweepAt()
+  await syncAllAt()
   const after = await tenant.secret(WEB)
   expect(after).toMatchObject({ data, metadata })
   expect(after.metadata.ownerReferences).toMatchObject([owner, { kind: 'HelmRelease' }])
@@ -98,7 +98,7 @@ test("a Secret's metadata has nothing from its value or from the release's tools
     () =>
       patchUsers({ web: null })
         .then(land)
-        .then(() => sweepAt()),
+        .then(() => syncAllAt()),
   ]) {
     await step()
     const { metadata, data } = await tenant.secret(WEB)
@@ -107,12 +107,12 @@ test("a Secret's metadata has nothing from its value or from the release's tools
   }
 })
 
-test('reviews, sweeps, events and reads never rewrite a Secret', async () => {
+test('reviews, full syncs, events and reads never rewrite a Secret', async () => {
   await create()
   expect((await tenant.mint(WEB)).status).toBe(201)
   const before = await accountSecrets()
   await patch({ spec: { values: { replicas: 2 } } })
-  for (const step of [annotate, create, land, sweepAt, sendEvent, tenant.list, collectorHasPassed])
+  for (const step of [annotate, create, land, syncAllAt, sendEvent, tenant.list, collectorHasPassed])
     await step()
   expect(await accountSecrets()).toEqual(before)
 })
@@ -123,7 +123,7 @@ test('a changing legacy password gets no seed, and one Event for each message', 
   expect((await create()).warnings).toContain('has a legacy password')
   for (let round = 0; round < 10; round += 1) {
     const change = send('PATCH', `${secrets()}/${name}`, { stringData: { web: `hunter${round}` } })
-    await Promise.all([change, sweepAt(), sendEvent(), annotate()])
+    await Promise.all([change, syncAllAt(), sendEvent(), annotate()])
   }
   await patchUsers({ more: {} })
   await sendEvent()

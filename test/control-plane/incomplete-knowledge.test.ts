@@ -3,7 +3,7 @@ import { readFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { afterAll, beforeAll, beforeEach, describe, expect, onTestFinished, test } from 'vitest'
 import type { Fetch } from '../../src/core/deps.ts'
-import { sweep } from '../../src/platform/sync/sweep.ts'
+import { syncAll } from '../../src/platform/sync/sync-all.ts'
 import { exampleDefinitions } from '../support/backends/manifests.ts'
 import { type RealApiServer, startRealApiServer } from '../support/backends/real-api-server.ts'
 import { succeed } from '../support/control-plane/stand-ins.ts'
@@ -55,7 +55,7 @@ const inSmallPages: Fetch = async (request) => {
   return api.asFunction(new Request(url, request))
 }
 
-/** An account whose time is over, and the seed of a create that failed: a sweep deletes both, as soon as it knows enough. */
+/** An account whose time is over, and the seed of a create that failed: a full sync deletes both, as soon as it knows enough. */
 beforeEach(async () => {
   betweenPages = undefined
   for (const path of [RELEASES, SECRETS]) {
@@ -88,16 +88,16 @@ async function leaveSeed(): Promise<void> {
   })
 }
 
-const swept = () => sweep(place.services, { by: BY })
+const syncedAll = () => syncAll(place.services, { by: BY })
 const synced = () => place.outcome().catch(({ message }: Error) => message)
 
-/** Sweeps and syncs write nothing: all is there, as it was. Answers what they say. */
+/** Full syncs and syncs write nothing: all is there, as it was. Answers what they say. */
 async function nothingIsWritten(): Promise<readonly [unknown, unknown]> {
   const before = await place.secrets()
   expect(before).toHaveLength(3)
   const writes = place.writes().length
-  const said = [await swept(), await synced()] as const
-  await swept()
+  const said = [await syncedAll(), await synced()] as const
+  await syncedAll()
   expect(place.writes().slice(writes)).toEqual([])
   expect(await place.secrets()).toEqual(before)
   return said
@@ -105,7 +105,7 @@ async function nothingIsWritten(): Promise<readonly [unknown, unknown]> {
 
 /** Nothing else was in the way. */
 async function isDeletedNow(): Promise<void> {
-  expect(await swept()).toMatchObject({ ok: true, value: { deleted: 1, orphansDeleted: 1, failures: 0 } })
+  expect(await syncedAll()).toMatchObject({ ok: true, value: { deleted: 1, orphansDeleted: 1, failures: 0 } })
   expect((await place.secrets()).map(({ metadata }) => metadata.name)).toEqual([`${RELEASE}.web.account`])
 }
 
@@ -118,8 +118,8 @@ describe('nothing is deleted', () => {
   test('while an older CRD prunes spec.credentials', async () => {
     await kubectlPatch(JSON.stringify([{ op: 'remove', path: BLOCK }]))
     await eventually('the block is pruned', async () => !(await hasBlock()))
-    const [sweeps, syncs] = await nothingIsWritten()
-    expect(sweeps).toMatchObject({ ok: true, value: { releases: 0, failures: 0 } })
+    const [fullSyncs, syncs] = await nothingIsWritten()
+    expect(fullSyncs).toMatchObject({ ok: true, value: { releases: 0, failures: 0 } })
     expect(syncs).toMatchObject({ is: 'unserved' })
     await kubectlPatch(await readFile(PATCH_FILE, 'utf8'))
     await eventually('the block is there again', hasBlock)
@@ -128,8 +128,8 @@ describe('nothing is deleted', () => {
 
   test('while every list expires after its first page', async () => {
     betweenPages = api.plane.compactEtcd
-    const [sweeps, syncs] = await nothingIsWritten()
-    expect(sweeps).toMatchObject({ ok: false, failure: { reason: 'kube_expired' } })
+    const [fullSyncs, syncs] = await nothingIsWritten()
+    expect(fullSyncs).toMatchObject({ ok: false, failure: { reason: 'kube_expired' } })
     expect(syncs).toBe('kube_expired')
     betweenPages = undefined
     await isDeletedNow()
@@ -171,9 +171,9 @@ describe('nothing is deleted', () => {
       await eventually('it is served again', isServed)
     })
     await eventually('it is not served', async () => !(await isServed()))
-    const [sweeps, syncs] = await nothingIsWritten()
+    const [fullSyncs, syncs] = await nothingIsWritten()
     // Without definitions there is nothing to do. Without HelmReleases every Secret would look like an orphan.
-    expect(sweeps).toMatchObject({ ok: crd === DEFINITION_CRD })
+    expect(fullSyncs).toMatchObject({ ok: crd === DEFINITION_CRD })
     expect(syncs).toEqual(
       crd === DEFINITION_CRD ? expect.objectContaining({ is: 'unserved' }) : 'kube_not_served',
     )
@@ -193,8 +193,8 @@ describe('nothing is deleted', () => {
     ])
     const path = `${api.plane.url}/apis/cozystack.io/v1alpha1`
     await eventually('the group is gone', async () => (await api.admin(new Request(path))).status === 404)
-    const [sweeps, syncs] = await nothingIsWritten()
-    expect(sweeps).toMatchObject({ ok: true, value: { releases: 0 } })
+    const [fullSyncs, syncs] = await nothingIsWritten()
+    expect(fullSyncs).toMatchObject({ ok: true, value: { releases: 0 } })
     expect(syncs).toMatchObject({ is: 'unserved' })
     await api.plane.apply(await readFile(CRD_FILE, 'utf8'))
     await kubectlPatch(await readFile(PATCH_FILE, 'utf8'))

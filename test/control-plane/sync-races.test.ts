@@ -24,7 +24,7 @@ import {
   patchUsers,
   postgres,
   remove,
-  sweepAt,
+  syncAllAt,
   tenant,
   useWebhooks,
   WEB,
@@ -40,7 +40,7 @@ const statuses = (answers: readonly { readonly status: number }[]) =>
 const works = async (password: string) => accepts(decode((await tenant.secret(WEB)).data.password), password)
 
 async function mint(): Promise<string> {
-  await sweepAt()
+  await syncAllAt()
   const { status, body } = await tenant.mint(WEB)
   expect(status).toBe(201)
   return body.status.password
@@ -76,15 +76,15 @@ describe('a release that is deleted and recreated immediately never inherits a p
   const uninstall = () => remove().then(() => patch({ metadata: { finalizers: null } }))
 
   test.each<[string, (old: string) => Promise<unknown>]>([
-    ['during a sweep', (old) => Promise.all([uninstall().then(() => recreate(old)), sweepAt()])],
+    ['during a full sync', (old) => Promise.all([uninstall().then(() => recreate(old)), syncAllAt()])],
     [
       'by several clients during the delete',
       async (old) => {
         await Promise.all([uninstall(), atOnce(3, () => recreate(old))])
         // A create that was reviewed before the delete has no seed yet.
         await eventually(
-          'a sweep has seeded it',
-          async () => (await sweepAt().then(secretUid)) === (await uidNow()),
+          'a full sync has seeded it',
+          async () => (await syncAllAt().then(secretUid)) === (await uidNow()),
         )
       },
     ],
@@ -101,20 +101,20 @@ describe('a release that is deleted and recreated immediately never inherits a p
   })
 })
 
-test('an account that returns while a sweep deletes it has either its password or a new seed', async () => {
+test('an account that returns while a full sync deletes it has either its password or a new seed', async () => {
   await create()
   const putBack = async () => expect((await patchUsers({ web: {} })).status).toBe(200)
-  const sweep = () => sweepAt(Date.now() + GRACE_MS)
+  const syncAll = () => syncAllAt(Date.now() + GRACE_MS)
   const races = Array.from(
     { length: ROUNDS },
-    (_, round) => () => Promise.all([sleep((round / ROUNDS) * 125).then(putBack), sleep(20).then(sweep)]),
+    (_, round) => () => Promise.all([sleep((round / ROUNDS) * 125).then(putBack), sleep(20).then(syncAll)]),
   )
   const kept: boolean[] = []
-  for (const race of [() => putBack().then(sweep), () => sweep().then(putBack), ...races]) {
+  for (const race of [() => putBack().then(syncAll), () => syncAll().then(putBack), ...races]) {
     const password = await mint()
     await patchUsers({ web: null })
     await land()
-    await sweepAt()
+    await syncAllAt()
     const { uid, annotations } = (await tenant.secret(WEB)).metadata
     expect(annotations).toHaveProperty([UNDECLARED_SINCE])
     await race()
@@ -127,7 +127,7 @@ test('an account that returns while a sweep deletes it has either its password o
   expect(kept.slice(0, 2)).toEqual([true, false])
 })
 
-test('with sweeps and mints on two replicas, the history has exactly the mint requests that returned 201', async () => {
+test('with full syncs and mints on two replicas, the history has exactly the mint requests that returned 201', async () => {
   const other = await startEntry(api, SETTINGS)
   onTestFinished(async () => void (await other.stop()))
   let calls = 0
@@ -136,7 +136,7 @@ test('with sweeps and mints on two replicas, the history has exactly the mint re
   const acme = await createTenant({ ...backend, call })
   await acme.release('Postgres', 'orders', users('web'))
   await acme.admin.remove(acme.secretPath(WEB))
-  const round = async () => (await Promise.all([atOnce(20, () => acme.mint(WEB)), atOnce(3, sweepAt)]))[0]
+  const round = async () => (await Promise.all([atOnce(20, () => acme.mint(WEB)), atOnce(3, syncAllAt)]))[0]
   // In the first round, every mint may lose to a seed.
   const minted = [...(await round()), ...(await round())].filter(({ status }) => status !== 409)
   expect(statuses(minted)).toEqual(new Set([201]))

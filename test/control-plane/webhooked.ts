@@ -1,5 +1,5 @@
 import { afterAll, beforeAll, beforeEach, expect } from 'vitest'
-import { sweep } from '../../src/platform/sync/sweep.ts'
+import { syncAll } from '../../src/platform/sync/sync-all.ts'
 import type { Backend } from '../contract/backend.ts'
 import { landed } from '../contract/syncing.ts'
 import { createTenant, releaseOf, type Tenant } from '../contract/tenant.ts'
@@ -81,10 +81,10 @@ export async function adopted(): Promise<void> {
   await eventually('each Secret is adopted', async () => (await accountSecrets()).every(isOwned))
 }
 
-export async function sweepAt(time = Date.now()): Promise<void> {
+export async function syncAllAt(time = Date.now()): Promise<void> {
   const randomBytes = (length: number) => crypto.getRandomValues(new Uint8Array(length))
   const { services } = syncServicesOver(api.asFunction, { now: () => time, randomBytes, graceMs: GRACE_MS })
-  expect(await sweep(services, { by: BY })).toMatchObject({ ok: true })
+  expect(await syncAll(services, { by: BY })).toMatchObject({ ok: true })
 }
 
 /** Waits until the garbage collector has seen all earlier writes, by giving it a newer orphan. */

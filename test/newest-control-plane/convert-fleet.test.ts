@@ -3,7 +3,7 @@ import { readFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { describe, expect, onTestFinished, test } from 'vitest'
 import { parseAllDocuments } from 'yaml'
-import { sweep } from '../../src/platform/sync/sweep.ts'
+import { syncAll } from '../../src/platform/sync/sync-all.ts'
 import { exampleDefinitions } from '../support/backends/manifests.ts'
 import { eventually } from '../support/eventually.ts'
 import { seeded } from '../support/fuzz/http.ts'
@@ -114,11 +114,11 @@ type Convert = (
   more?: readonly string[],
 ) => Promise<{ readonly code: number | null; readonly output: string }>
 
-/** Hook, switch, job, with Flux and the function's sweep at work all the while. */
+/** Hook, switch, job, with Flux and the mint service's full sync at work all the while. */
 async function convert(place: ConvertPlace, run: Convert): Promise<{ readonly printed: string }> {
   const { admin } = place
   const flux = startFlux(admin, fleet)
-  const sweeping = startSweeping(place)
+  const syncing = startSyncing(place)
   try {
     await releaseSeeded(place)
     const hooked = await run('hook', ['--concurrency=16'])
@@ -137,7 +137,7 @@ async function convert(place: ConvertPlace, run: Convert): Promise<{ readonly pr
     expect(await lateSkips(admin), 'skipped because a time limit was missed').toEqual([])
     expect(jobbed.code, lastOf(jobbed)).toBe(1)
     await eventually('Flux has nothing to do', async () => flux.isSettled())
-    await sweeping.once()
+    await syncing.once()
     for (const each of fleet) {
       if (each.kind !== 'ClickHouse') continue
       const { data } = await admin.get(secretPath(each))
@@ -145,7 +145,7 @@ async function convert(place: ConvertPlace, run: Convert): Promise<{ readonly pr
     }
     return { printed: `${hooked.output}${jobbed.output}` }
   } finally {
-    await Promise.all([sweeping.stop(), flux.stop()])
+    await Promise.all([syncing.stop(), flux.stop()])
   }
 }
 
@@ -187,7 +187,7 @@ async function killAfter(
 
 const sleep = (milliseconds: number) => new Promise((resolve) => setTimeout(resolve, milliseconds))
 
-function startSweeping({ api }: ConvertPlace) {
+function startSyncing({ api }: ConvertPlace) {
   const { services } = syncServicesOver(api.asFunction, {
     now: () => Date.now(),
     randomBytes: (length) => new Uint8Array(randomBytes(length)),
@@ -196,8 +196,8 @@ function startSweeping({ api }: ConvertPlace) {
     timeoutMs: 2 * MINUTES,
   })
   async function once(): Promise<void> {
-    const swept = await sweep(services, { by: BY })
-    if (!swept.ok) throw new Error(JSON.stringify(swept.failure))
+    const synced = await syncAll(services, { by: BY })
+    if (!synced.ok) throw new Error(JSON.stringify(synced.failure))
   }
   let isOn = true
   const running = (async () => {
@@ -269,7 +269,7 @@ function accountProblem(
   return historyProblem(of, user, secret)
 }
 
-/** The history would show a sweep that seeded over a plaintext password. */
+/** The history would show a full sync that seeded over a plaintext password. */
 function historyProblem(
   { name, oddity }: FleetRelease,
   user: string,

@@ -8,7 +8,7 @@ import type { Failure } from '../../core/failure.ts'
 import { ok, type Result } from '../../core/result.ts'
 import { scanForTick } from '../../credentials/expiry/expiry.ts'
 import type { PlatformServices } from '../services.ts'
-import { sweepAnchorsWith, syncServicesWith } from '../services.ts'
+import { reconcileAllAnchorsWith, syncServicesWith } from '../services.ts'
 import { type ReleaseName, type SyncOutcome, sync } from '../sync/sync.ts'
 import { createFollowAnchorHints } from './follow-anchors.ts'
 import type { Hint, Hinted } from './parse.ts'
@@ -21,8 +21,8 @@ const CONCURRENCY = 4
 const ALIVE_MS = 60_000
 
 /**
- * Acts on hints: expires and sweeps for a tick, publishes CAs and syncs releases. A burst of hints for one release costs two
- * syncs: the running one, and one after it.
+ * Acts on hints: runs the expiry and a full sync for a tick, publishes CAs and syncs releases. A burst of hints for one
+ * release costs two syncs: the running one, and one after it.
  */
 export function createFollowHints(services: PlatformServices): FollowHints {
   const tick = createTick(services)
@@ -60,15 +60,15 @@ const NOTHING: Hinted = { isStillRunning: false, failures: [] }
 
 const keyOf = ({ namespace, release }: ReleaseName): string => `${namespace}/${release}`
 
-/** The minimum time between two sweeps. */
+/** The minimum time between two full syncs. */
 const PAUSE_MS = 10_000
 /**
- * The time limit of a sweep. After it the sweep is presumed dead, because workerd silently drops work when its request
+ * The time limit of a full sync. After that it is presumed dead, because workerd silently drops work when its request
  * ends.
  */
-const SWEEP_MS = 600_000
+const FULL_SYNC_MS = 600_000
 
-/** Sweeps account Secrets and CAs. A tick during a sweep starts nothing. A tick soon after a sweep gets that sweep's result. */
+/** Runs a full sync. A tick during one starts nothing, and a tick soon after one gets its result. */
 function createTick(services: PlatformServices): (later: Later) => Promise<Hinted> {
   const { now, log } = services.deps
   let runningSince: number | undefined
@@ -79,7 +79,7 @@ function createTick(services: PlatformServices): (later: Later) => Promise<Hinte
     now() >= since && now() < since + milliseconds
 
   return async (later) => {
-    if (runningSince !== undefined && isWithin(runningSince, SWEEP_MS)) {
+    if (runningSince !== undefined && isWithin(runningSince, FULL_SYNC_MS)) {
       log('info', 'sweep_not_started', { why: 'a sweep is running' })
       return { isStillRunning: true, failures: [] }
     }
@@ -92,8 +92,11 @@ function createTick(services: PlatformServices): (later: Later) => Promise<Hinte
     }
     runningSince = now()
     try {
-      const swept = await sweepNow(services, later)
-      last = { endedAt: now(), result: { isStillRunning: false, failures: swept.ok ? [] : [swept.failure] } }
+      const synced = await fullSyncNow(services, later)
+      last = {
+        endedAt: now(),
+        result: { isStillRunning: false, failures: synced.ok ? [] : [synced.failure] },
+      }
       return last.result
     } finally {
       runningSince = undefined
@@ -101,14 +104,14 @@ function createTick(services: PlatformServices): (later: Later) => Promise<Hinte
   }
 }
 
-async function sweepNow(services: PlatformServices, later: Later): Promise<Result<unknown>> {
+async function fullSyncNow(services: PlatformServices, later: Later): Promise<Result<unknown>> {
   const self = await services.self()
   if (!self.ok) return self
-  const signal = AbortSignal.timeout(SWEEP_MS)
-  const swept = await services.sweep(syncServicesWith(services, later), { by: self.value, signal })
-  if (!swept.ok) services.deps.log('warn', 'sweep_failed', { failure: swept.failure })
-  // CAs are published even if the first sweep failed.
-  const published = await sweepAnchorsWith(services, later, { signal })
+  const signal = AbortSignal.timeout(FULL_SYNC_MS)
+  const synced = await services.syncAll(syncServicesWith(services, later), { by: self.value, signal })
+  if (!synced.ok) services.deps.log('warn', 'sweep_failed', { failure: synced.failure })
+  // CAs are published even if the releases could not be synced.
+  const published = await reconcileAllAnchorsWith(services, later, { signal })
   if (!published.ok) services.deps.log('warn', 'anchor_sweep_failed', { failure: published.failure })
-  return swept.ok ? published : swept
+  return synced.ok ? published : synced
 }

@@ -155,7 +155,7 @@ async function readFluxEvent(
   return ok(hint.value === undefined ? [] : [hint.value])
 }
 
-/** The failures that a retry would only repeat until a person or a sweep intervenes. */
+/** The failures that a retry would only repeat until a person or a full sync intervenes. */
 const PERMANENT: ReadonlySet<Failure['reason']> = new Set<Failure['reason']>([
   'kube_conflict',
   'kube_exists',

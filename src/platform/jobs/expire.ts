@@ -1,4 +1,4 @@
-/** `mintonce expire`: the part of a sweep that revokes overdue passwords. */
+/** `mintonce expire`: revokes the overdue passwords, once. */
 import { type Expiry, scanForTick } from '../../credentials/expiry/expiry.ts'
 import { adviseOutsidePod, describeFailure, type JobOutput } from './output.ts'
 

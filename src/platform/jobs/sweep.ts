@@ -1,9 +1,9 @@
 /** `mintonce sweep`: syncs all releases and publishes their CAs, once. */
 
 import { formatColumns } from '../../core/columns.ts'
-import { type Swept, sweepOnce } from '../sweep-once.ts'
-import type { SweepReport } from '../sync/sweep.ts'
-import type { AnchorSweepReport } from '../trust-anchor/sweep.ts'
+import { type FullSyncReport, fullSync } from '../full-sync.ts'
+import type { SyncAllReport } from '../sync/sync-all.ts'
+import type { AnchorsReport } from '../trust-anchor/reconcile-all.ts'
 import { adviseOutsidePod, describeFailure, type JobOutput } from './output.ts'
 
 interface SweepCommandOptions extends JobOutput {
@@ -14,26 +14,26 @@ interface SweepCommandOptions extends JobOutput {
   readonly signal?: AbortSignal
 }
 
-/** Sweeps once and waits for the Events to be written. Returns whether nothing failed. */
+/** Runs one full sync and waits for the Events to be written. Returns whether nothing failed. */
 export async function runSweep(
-  services: Parameters<typeof sweepOnce>[0],
+  services: Parameters<typeof fullSync>[0],
   { print, printError, isTerminal, isPod, ...options }: SweepCommandOptions,
 ): Promise<boolean> {
   const later: Promise<unknown>[] = []
-  const swept = await sweepOnce(services, { later: (work) => void later.push(work()), ...options })
+  const synced = await fullSync(services, { later: (work) => void later.push(work()), ...options })
   await Promise.all(later)
-  if (!swept.ok) {
-    printError(`the sweep failed: ${describeFailure(swept.failure)}`)
-    if (isPod && swept.failure.reason === 'kube_unreachable') printError(adviseOutsidePod('sweep'))
+  if (!synced.ok) {
+    printError(`the sweep failed: ${describeFailure(synced.failure)}`)
+    if (isPod && synced.failure.reason === 'kube_unreachable') printError(adviseOutsidePod('sweep'))
     return false
   }
-  print(isTerminal ? tableOfReport(swept.value) : JSON.stringify(swept.value))
-  const failures = swept.value.sweep.failures + (swept.value.anchors?.failures ?? 0)
+  print(isTerminal ? tableOfReport(synced.value) : JSON.stringify(synced.value))
+  const failures = synced.value.sweep.failures + (synced.value.anchors?.failures ?? 0)
   if (failures > 0) printError(`${failures} failed: see the log lines above`)
   return failures === 0
 }
 
-const ROWS: readonly (readonly [keyof SweepReport, string])[] = [
+const ROWS: readonly (readonly [keyof SyncAllReport, string])[] = [
   ['releases', 'releases of kinds with minted credentials'],
   ['synced', 'of them needed a change'],
   ['created', 'Secrets created'],
@@ -45,14 +45,14 @@ const ROWS: readonly (readonly [keyof SweepReport, string])[] = [
   ['failures', 'failures'],
 ]
 
-const ANCHOR_ROWS: readonly (readonly [keyof AnchorSweepReport, string])[] = [
+const ANCHOR_ROWS: readonly (readonly [keyof AnchorsReport, string])[] = [
   ['declarations', 'declarations of a CA'],
   ['ready', 'of them published'],
   ['written', 'that needed a write'],
   ['failures', 'failures to publish a CA'],
 ]
 
-function tableOfReport({ sweep, anchors }: Swept): string {
+function tableOfReport({ sweep, anchors }: FullSyncReport): string {
   const rows = ROWS.map(([field, what]) => [String(sweep[field]), what])
   const more = anchors && ANCHOR_ROWS.map(([field, what]) => [String(anchors[field]), what])
   return formatColumns([...rows, ...(more ?? [])])

@@ -1,6 +1,6 @@
 import { forEachLimited } from '../../core/concurrency.ts'
 
-/** How many items one sweep, sync or review processes at a time, so that it does not flood the API server. */
+/** How many items one sync, full sync or review processes at a time, so that it does not flood the API server. */
 export const CONCURRENCY = 8
 
 /** Maps a few items at a time, and keeps their order. After `signal` fires, the remaining items are left out. */

@@ -1,5 +1,5 @@
 /**
- * The part of a sweep (`sweep.ts`) that handles orphans: account Secrets whose HelmRelease does not exist, and that the
+ * The part of a full sync (`sync-all.ts`) that handles orphans: account Secrets whose HelmRelease does not exist, and that the
  * garbage collector ignores because they have no owner reference.
  */
 import { textAt } from '../../core/json.ts'
@@ -15,7 +15,7 @@ import { deleteIfUnchanged, isRace } from './carry-out.ts'
 import type { SyncServices } from './sync.ts'
 import { orphanEvent } from './warnings.ts'
 
-/** What a sweep keeps in memory for each account Secret. */
+/** What a full sync keeps in memory for each account Secret. */
 export interface ListedSecret {
   /** The Secret without `managedFields`, which would double its size. */
   readonly secret: StoredSecret
@@ -66,9 +66,9 @@ export function isOrphan(
 
 /**
  * Checks again that the release is gone, then deletes the orphan. If its password may be known, it gets an Event
- * instead. Returns the counter of the sweep's report to increase.
+ * instead. Returns the counter of the full sync's report to increase.
  */
-export async function sweepOrphan(
+export async function handleOrphan(
   { kube, deps, emit, graceMs }: SyncServices,
   { secret, release: name }: ListedSecret,
   options: KubeCallOptions,
@@ -85,7 +85,7 @@ export async function sweepOrphan(
     emit(orphanEvent(secret))
     return 'warnings'
   }
-  // A release that was stored during this sweep may use the seed of an earlier attempt to create it.
+  // A release that was stored during this full sync may use the seed of an earlier attempt to create it.
   const createdAt = parseTimestamp(release.value?.metadata.creationTimestamp ?? '')
   if (createdAt !== undefined && kube.serverNow() - createdAt < graceMs) return undefined
   const deleted = await deleteIfUnchanged(kube, secret, options)

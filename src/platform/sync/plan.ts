@@ -84,7 +84,7 @@ export interface PlanInput extends ServedRelease {
 }
 
 /**
- * Decides what a sync must do for a release. It makes no calls, so a sweep can plan thousands of releases from lists. A
+ * Decides what a sync must do for a release. It makes no calls, so a full sync can plan thousands of releases from lists. A
  * plan never changes a password that may be known to someone, and deletes nothing if a source has failed.
  */
 export async function planOf(input: PlanInput): Promise<readonly SyncStep[]> {

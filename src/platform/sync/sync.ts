@@ -1,6 +1,6 @@
 /**
  * Syncs one HelmRelease: reads it and its account Secrets, plans the changes (`plan.ts`), makes them (`carry-out.ts`),
- * and reports the remaining problems as Events. A hint, a sweep or a call to the `sync` subresource starts it.
+ * and reports the remaining problems as Events. A hint, a full sync or a call to the `sync` subresource starts it.
  */
 import type { Deps } from '../../core/deps.ts'
 import { fail, ok, type Result } from '../../core/result.ts'

@@ -1,5 +1,5 @@
 /**
- * Builds the Kubernetes Events for the warnings in a sync's plan (`plan.ts`), and for the orphans that a sweep keeps.
+ * Builds the Kubernetes Events for the warnings in a sync's plan (`plan.ts`), and for the orphans that a full sync keeps.
  */
 import { shortList } from '../../core/lists.ts'
 import { foreignEvent, regardingSecret } from '../../credentials/events.ts'
@@ -13,7 +13,7 @@ const NAMED = 3
 
 /**
  * Reports what a sync found but must not fix. There is one Event for each reason, not for each account, because
- * every sweep writes them again.
+ * every full sync writes them again.
  */
 export function warningEvents(release: HelmRelease, warnings: readonly Warning[]): readonly KubeEvent[] {
   return [...Map.groupBy(warnings, ({ is }) => is).values()].flatMap(([first, ...others]) => {

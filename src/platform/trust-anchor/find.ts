@@ -1,5 +1,5 @@
 /**
- * Finds the declarations (`declaration.ts`) that ask for a CA to be published: all of them for a sweep, those of one
+ * Finds the declarations (`declaration.ts`) that ask for a CA to be published: all of them for a full sync, those of one
  * release to detect rivals, and those that a hint affects. "Fallbacks" are the label and name declarations, which apply
  * only if no TenantProjection asks for the release's CA.
  */
@@ -50,7 +50,7 @@ const CONCURRENCY = 4
 
 function summary(method: AnchorDeclaration['method'], metadata: ObjectMeta, claim: AnchorClaim): Listed {
   const { namespace = '', name, uid, generation } = metadata
-  // Two sources are enough to tell one from several, and a sweep keeps every summary in memory.
+  // Two sources are enough to tell one from several, and a full sync keeps every summary in memory.
   return { method, namespace, name, uid, generation, ...claim, sources: claim.sources.slice(0, 2) }
 }
 

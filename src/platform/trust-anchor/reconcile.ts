@@ -1,7 +1,7 @@
 /**
  * Reconciles one declaration, an object that asks for a release's CA to be published (`declaration.ts`). It checks that
  * no rival declaration overrides or contests it, has `publish.ts` copy the CA from the source Secret to the target
- * Secret, and reports the result. Hints, sweeps and the `sync` subresource of a TenantProjection call it.
+ * Secret, and reports the result. Hints, full syncs and the `sync` subresource of a TenantProjection call it.
  */
 import type { Failure } from '../../core/failure.ts'
 import { shortList } from '../../core/lists.ts'
@@ -75,7 +75,7 @@ export async function reconcile(
 }
 
 /**
- * Reconciles a declaration and logs any failure. Sweeps and hints use it, because their callers do not see each
+ * Reconciles a declaration and logs any failure. Full syncs and hints use it, because their callers do not see each
  * failure.
  */
 export const reconcileAndLog: typeof reconcile = async (services, { method, namespace, name }, options) => {

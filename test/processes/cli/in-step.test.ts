@@ -5,7 +5,7 @@ import { runSweep } from '../../../src/platform/jobs/sweep.ts'
 import { releaseOf } from '../../contract/tenant.ts'
 import type { ApiServer } from '../../support/backends/api-server.ts'
 import { startSandboxApiServer } from '../../support/backends/sandbox-api-server.ts'
-import { BY, NOTHING_SWEPT, syncCluster } from '../../support/in-memory/sync-cluster.ts'
+import { BY, EMPTY_REPORT, syncCluster } from '../../support/in-memory/sync-cluster.ts'
 import { type Admin, adminOf } from '../../support/kube.ts'
 import { kubeconfig as writeKubeconfig } from '../../support/network/kubeconfig-file.ts'
 import { runCommand } from '../../support/processes/cli.ts'
@@ -50,7 +50,7 @@ describe('sweep and adopt as commands', () => {
     const { code, stdout } = await runCommand(['sweep'], { env })
     expect(code).toBe(0)
     expect(JSON.parse(stdout)).toEqual({
-      sweep: { ...NOTHING_SWEPT, releases: 1, synced: 1, created: 2 },
+      sweep: { ...EMPTY_REPORT, releases: 1, synced: 1, created: 2 },
     })
     const { metadata } = await admin.get(`${SECRETS}/postgres-orders.web.account`)
     expect(metadata.annotations['credentials.cozystack.io/history']).toContain(

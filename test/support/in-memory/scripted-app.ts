@@ -71,7 +71,7 @@ export function scriptedApp(
     authenticators = [],
     eventSenders = { keys: [EVENTS_KEY], oidc: undefined },
     fluxKeys = [FLUX_KEY],
-    sweep = async () => ok(undefined),
+    syncAll = async () => ok(undefined),
     anchors,
     now = () => NOW,
   }: {
@@ -82,7 +82,7 @@ export function scriptedApp(
     authenticators?: readonly Authenticator[]
     eventSenders?: EventSenders
     fluxKeys?: readonly string[]
-    sweep?: PlatformServices['sweep']
+    syncAll?: PlatformServices['syncAll']
     anchors?: PlatformServices['anchors']
     now?: () => number
   } = {},
@@ -129,7 +129,7 @@ export function scriptedApp(
     },
     graceMs: 600_000,
     self: async () => ok('system:serviceaccount:mintonce:mintonce'),
-    sweep,
+    syncAll,
     anchors,
     hasTrustAnchors: anchors !== undefined,
     eventSender: createEventSender(eventSenders, { kube, log }),

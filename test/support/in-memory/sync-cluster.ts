@@ -4,8 +4,8 @@ import { createDefinitionLookup } from '../../../src/definitions/lookup.ts'
 import { createKube } from '../../../src/k8s/adapter.ts'
 import type { KubeEvent } from '../../../src/k8s/objects.ts'
 import { sendOver } from '../../../src/k8s/send.ts'
-import type { SweepReport } from '../../../src/platform/sync/sweep.ts'
 import type { SyncServices } from '../../../src/platform/sync/sync.ts'
+import type { SyncAllReport } from '../../../src/platform/sync/sync-all.ts'
 import { createSandbox, type Sandbox } from '../../../src/sandbox/sandbox.ts'
 import { releaseOf } from '../../contract/tenant.ts'
 import { exampleDefinitions, shippedRoles } from '../backends/manifests.ts'
@@ -17,7 +17,7 @@ export const TENANT = 'tenant-acme'
 export const BY = 'system:serviceaccount:mintonce:mintonce'
 export const GRACE_MS = 600_000
 
-/** What syncs and sweeps work with, in front of a sandbox with the shipped roles and the example definitions. */
+/** What syncs and full syncs work with, in front of a sandbox with the shipped roles and the example definitions. */
 export interface SyncCluster extends Watched {
   readonly sandbox: Sandbox
   readonly admin: Admin
@@ -31,8 +31,8 @@ export interface SyncCluster extends Watched {
   readonly land: (name: string, users: readonly string[]) => Promise<void>
 }
 
-/** What a sweep that finds nothing reports. */
-export const NOTHING_SWEPT: SweepReport = {
+/** What a full sync that finds nothing reports. */
+export const EMPTY_REPORT: SyncAllReport = {
   releases: 0,
   synced: 0,
   created: 0,
@@ -61,7 +61,7 @@ interface WatchedOptions extends Pick<Deps, 'now' | 'randomBytes'> {
   readonly timeoutMs?: number
 }
 
-/** What syncs and sweeps work with, in front of this API. Events are kept, and not sent. */
+/** What syncs and full syncs work with, in front of this API. Events are kept, and not sent. */
 export function syncServicesOver(
   fetch: Fetch,
   { graceMs, timeoutMs = 5000, ...deps }: WatchedOptions,

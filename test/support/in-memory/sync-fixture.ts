@@ -1,10 +1,10 @@
 import { vi } from 'vitest'
 import { ok } from '../../../src/core/result.ts'
-import { type SweepReport, sweep } from '../../../src/platform/sync/sweep.ts'
+import { type SyncAllReport, syncAll } from '../../../src/platform/sync/sync-all.ts'
 import { releaseOf } from '../../contract/tenant.ts'
 import type { Anything } from '../kube.ts'
 import type { Rule } from './faults.ts'
-import { BY, NOTHING_SWEPT, TENANT } from './sync-cluster.ts'
+import { BY, EMPTY_REPORT, TENANT } from './sync-cluster.ts'
 import {
   DEFINITION,
   encode,
@@ -128,5 +128,5 @@ export function beforeNext(
   })
 }
 
-export const runSweep = () => sweep(cluster.services, { by: BY })
-export const swept = (report: Partial<SweepReport> = {}) => ok({ ...NOTHING_SWEPT, ...report })
+export const runSyncAll = () => syncAll(cluster.services, { by: BY })
+export const reportOf = (report: Partial<SyncAllReport> = {}) => ok({ ...EMPTY_REPORT, ...report })

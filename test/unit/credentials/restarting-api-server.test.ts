@@ -1,7 +1,7 @@
 /** A restarting API server answers 403 for a moment. A namespace without rights answers it for good. */
 import { describe, expect, onTestFinished, test, vi } from 'vitest'
+import { fullSync } from '../../../src/platform/full-sync.ts'
 import { runExpire } from '../../../src/platform/jobs/expire.ts'
-import { sweepOnce } from '../../../src/platform/sweep-once.ts'
 import { declare } from '../../contract/suite/self-declared.ts'
 import { type Rule, statusBody } from '../../support/in-memory/faults.ts'
 import { startMintService } from '../../support/in-memory/running-mint-service.ts'
@@ -211,10 +211,10 @@ test('a restart does not make a CredentialTemplate look deleted', async () => {
   expect(await read()).toMatchObject({ ok: false })
 })
 
-test('one 403 does not fail a sweep', async () => {
+test('one 403 does not fail a full sync', async () => {
   const { services, way } = await start()
   way.add(refuse(ALL_SECRETS, 1))
-  expect(await sweepOnce(services, { later: () => undefined })).toMatchObject({ ok: true })
+  expect(await fullSync(services, { later: () => undefined })).toMatchObject({ ok: true })
 })
 
 test('a forbidden write is not repeated', async () => {

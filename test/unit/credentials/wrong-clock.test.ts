@@ -1,6 +1,6 @@
 /** Deadlines and records follow the API server's clock, whatever the pod's says. */
 import { describe, expect, test } from 'vitest'
-import { sweepOnce } from '../../../src/platform/sweep-once.ts'
+import { fullSync } from '../../../src/platform/full-sync.ts'
 import { declare, KEY } from '../../contract/suite/self-declared.ts'
 import { startMintService } from '../../support/in-memory/running-mint-service.ts'
 import { syncCluster, TENANT } from '../../support/in-memory/sync-cluster.ts'
@@ -72,7 +72,7 @@ describe.each([600_000, -600_000])('a pod whose clock is %i ms ahead', (aheadMs)
     const { pod, order, admin } = await start()
     await order('orders', ['web'])
     const { services } = await pod(aheadMs)
-    expect(await sweepOnce(services, { later: () => undefined })).toMatchObject({
+    expect(await fullSync(services, { later: () => undefined })).toMatchObject({
       value: { sweep: { created: 1 } },
     })
     const { metadata } = await admin.get(`/api/v1/namespaces/${TENANT}/secrets/postgres-orders.web.account`)

@@ -1,6 +1,6 @@
 import { beforeEach, expect, test } from 'vitest'
-import { sweep } from '../../../src/platform/sync/sweep.ts'
-import { sweepAnchors } from '../../../src/platform/trust-anchor/sweep.ts'
+import { syncAll } from '../../../src/platform/sync/sync-all.ts'
+import { reconcileAllAnchors } from '../../../src/platform/trust-anchor/reconcile-all.ts'
 import { releaseOf } from '../../contract/tenant.ts'
 import { collectionOf, fixture, loaderOf } from '../../support/fixtures.ts'
 import { callOver } from '../../support/in-memory/app-over.ts'
@@ -101,15 +101,15 @@ test('known passwords verify, and one update replaces each', async () => {
   expect(secretWrites()).toEqual(items.map(({ object }) => `PUT ${object.metadata.name}`))
 })
 
-test('a sweep only adopts what has no owner, and deletes the marked Secret after the grace period', async () => {
-  expect(await sweep(place.services, { by: BY })).toMatchObject({ value: { failures: 0 } })
+test('a full sync only adopts what has no owner, and deletes the marked Secret after the grace period', async () => {
+  expect(await syncAll(place.services, { by: BY })).toMatchObject({ value: { failures: 0 } })
   expect(secretWrites().toSorted()).toEqual([
     'PUT clickhouse-seeded.web.account',
     'PUT postgres-adopt.web.account',
     'PUT postgres-seeded.web.account',
   ])
   place.pass(GRACE_MS)
-  await sweep(place.services, { by: BY })
+  await syncAll(place.services, { by: BY })
   expect(secretWrites().slice(3)).toEqual(['DELETE postgres-undeclared.goes.account'])
 })
 
@@ -127,7 +127,9 @@ test('published CAs are left alone', async () => {
     labels: false,
     names: new Map([['Postgres', { source: '{release}-ca', key: 'ca.crt' }]]),
   }
-  expect(await sweepAnchors({ ...services, settings })).toMatchObject({ value: { ready: 2, failures: 0 } })
+  expect(await reconcileAllAnchors({ ...services, settings })).toMatchObject({
+    value: { ready: 2, failures: 0 },
+  })
   expect(way.calls().filter(({ method, path }) => method !== 'GET' && !path.includes('dryRun=All'))).toEqual(
     [],
   )

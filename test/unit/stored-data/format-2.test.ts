@@ -7,7 +7,7 @@ import { examineSecret } from '../../../src/credentials/secret/origin.ts'
 import { createKubeCall } from '../../../src/k8s/call.ts'
 import { sendOver } from '../../../src/k8s/send.ts'
 import { openSelfSigned } from '../../../src/node/self-signed.ts'
-import { sweep } from '../../../src/platform/sync/sweep.ts'
+import { syncAll } from '../../../src/platform/sync/sync-all.ts'
 import { historyIn } from '../../contract/template-controller.ts'
 import { collectionOf, fixture, loaderOf } from '../../support/fixtures.ts'
 import { callOver } from '../../support/in-memory/app-over.ts'
@@ -118,8 +118,8 @@ describe('a history without wrote', () => {
   })
 })
 
-test('a sweep writes nothing', async () => {
-  expect(await sweep(place.services, { by: BY })).toMatchObject({ value: { releases: 2, failures: 0 } })
+test('a full sync writes nothing', async () => {
+  expect(await syncAll(place.services, { by: BY })).toMatchObject({ value: { releases: 2, failures: 0 } })
   expect(secretWrites()).toEqual([])
 })
 

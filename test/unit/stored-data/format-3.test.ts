@@ -15,7 +15,7 @@ import { noMetrics } from '../../../src/core/deps.ts'
 import { createExpiry } from '../../../src/credentials/expiry/expiry.ts'
 import { accountNames, fullName, secretName } from '../../../src/k8s/crds/login.ts'
 import { createPlatformAccounts } from '../../../src/platform/accounts/platform-accounts.ts'
-import { sweep } from '../../../src/platform/sync/sweep.ts'
+import { syncAll } from '../../../src/platform/sync/sync-all.ts'
 import { historyIn } from '../../contract/template-controller.ts'
 import { collectionOf, fixture, loaderOf } from '../../support/fixtures.ts'
 import { callOver } from '../../support/in-memory/app-over.ts'
@@ -124,8 +124,8 @@ describe('account Secrets', () => {
     },
   )
 
-  test('a sweep writes nothing', async () => {
-    expect(await sweep(place.services, { by: BY })).toMatchObject({ value: { releases: 2, failures: 0 } })
+  test('a full sync writes nothing', async () => {
+    expect(await syncAll(place.services, { by: BY })).toMatchObject({ value: { releases: 2, failures: 0 } })
     expect(secretWrites()).toEqual([])
   })
 

@@ -1,6 +1,6 @@
 import { beforeEach, expect, test } from 'vitest'
 import { describeChange } from '../../../src/credentials/write/store.ts'
-import { sweep } from '../../../src/platform/sync/sweep.ts'
+import { syncAll } from '../../../src/platform/sync/sync-all.ts'
 import { callOver } from '../../support/in-memory/app-over.ts'
 import { BY, GRACE_MS } from '../../support/in-memory/sync-cluster.ts'
 import { RELEASE, type SyncPlace, syncPlace, users } from '../../support/in-memory/sync-place.ts'
@@ -31,7 +31,7 @@ test('a record from a later version is shown, and survives syncing and minting',
 test('an orphan or leftover with an unknown origin is kept', async () => {
   await place.put('web', later)
   place.pass(GRACE_MS)
-  await sweep(place.services, { by: BY })
+  await syncAll(place.services, { by: BY })
   await place.orders(users('web'))
   await place.sync()
   expect(place.reasons()).toEqual(['AccountSecretOrphaned', 'AccountSecretLeftover'])

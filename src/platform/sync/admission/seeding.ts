@@ -87,7 +87,7 @@ function whyLeftover({ secret }: Extract<ExistingSecret, { is: 'leftover' }>, us
     return `${what}, and somebody may know its password: delete it, or transfer it with \`mintonce adopt\`, then try again`
   }
   if (hasOwner(secret)) return `${what}: wait until it has been collected, or delete it, then try again`
-  // The garbage collector ignores a Secret without an owner. A sweep deletes it after the grace period.
+  // The garbage collector ignores a Secret without an owner. A full sync deletes it after the grace period.
   return readReleaseUid(secret) === undefined
     ? `${what}: delete it, then try again`
     : `${what}, and nothing owns it: delete it, or wait until a sweep deletes it after the grace period, then try again`

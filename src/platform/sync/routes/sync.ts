@@ -1,5 +1,5 @@
 /**
- * The handlers of the two `sync` subresources, with which a caller triggers work without waiting for a hint or a sweep.
+ * The handlers of the two `sync` subresources, with which a caller triggers work without waiting for a hint or a full sync.
  * One updates the account Secrets of a HelmRelease (`../sync.ts`). The other publishes the CA certificate that a
  * TenantProjection asks for (`../../trust-anchor/reconcile.ts`).
  */

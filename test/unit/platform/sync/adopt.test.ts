@@ -14,7 +14,7 @@ import {
   RELEASE_PATH,
   RESTORED,
   resetCluster,
-  runSweep,
+  runSyncAll,
   secretPath,
   setSecretMeta,
   WEB,
@@ -58,7 +58,7 @@ test.each([
 ])('a dry run for %j covers %j, and stores nothing', async (filter, rows) => {
   await addApplication('Postgres', 'second')
   await addApplication('Postgres', 'orders', 'tenant-b')
-  await runSweep()
+  await runSyncAll()
   const before = await cluster.secrets()
   expect(await run(filter, true)).toMatchObject(ok(rows))
   expect(cluster.way.calls().filter(({ path }) => path.includes('dryRun=All'))).toHaveLength(rows.length)

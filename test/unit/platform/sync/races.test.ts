@@ -3,7 +3,7 @@ import type { Failure } from '../../../../src/core/failure.ts'
 import { fail } from '../../../../src/core/result.ts'
 import { mutate } from '../../../../src/platform/sync/admission/mutate.ts'
 import { validate } from '../../../../src/platform/sync/admission/validate.ts'
-import { sweep } from '../../../../src/platform/sync/sweep.ts'
+import { syncAll } from '../../../../src/platform/sync/sync-all.ts'
 import { type Rule, statusBody } from '../../../support/in-memory/faults.ts'
 import { BY, GRACE_MS, TENANT } from '../../../support/in-memory/sync-cluster.ts'
 import {
@@ -22,7 +22,7 @@ import {
   RELEASE_PATH,
   reads,
   resetCluster,
-  runSweep,
+  runSyncAll,
   secretPath,
   setLabel,
   setSecretMeta,
@@ -98,7 +98,7 @@ describe('a Secret that is due for deletion', () => {
       // A cluster may have no definitions at all.
       const isNormal = resource === 'applicationdefinitions' && 'answer' in fault && fault.answer === 404
       await expect(cluster.sync()).rejects.toThrow(isNormal ? 'unserved' : /^kube_/)
-      expect((await runSweep()).ok).toBe(isNormal)
+      expect((await runSyncAll()).ok).toBe(isNormal)
       expect([cluster.writes(), cluster.events]).toEqual([[], []])
     })
   })
@@ -227,7 +227,7 @@ describe('the first of two writes', () => {
   test('is not sent once the caller has disconnected', async () => {
     const caller = new AbortController()
     beforeNext('createSecret', () => caller.abort())
-    expect(await sweep(cluster.services, { by: BY, signal: caller.signal })).toEqual(
+    expect(await syncAll(cluster.services, { by: BY, signal: caller.signal })).toEqual(
       fail({ reason: 'caller_gone' }),
     )
     expect(await cluster.secrets()).toEqual([])

@@ -15,7 +15,7 @@ import {
   RELEASE_PATH,
   RESTORED,
   resetCluster,
-  runSweep,
+  runSyncAll,
   secretPath,
   setLabel,
   setRules,
@@ -59,12 +59,12 @@ async function expectRemoval(account = 'old') {
   expect((await cluster.sync()).deleted).toEqual([`${RELEASE}.${account}`])
 }
 
-/** Neither a sync nor a sweep marks the Secret, or deletes it once it has an old mark. */
+/** Neither a sync nor a full sync marks the Secret, or deletes it once it has an old mark. */
 async function expectKept(account = 'old') {
   for (const arrange of [() => cluster.secret(account), () => markAt(LONG_AGO, account)]) {
     const before = await arrange()
     await cluster.sync()
-    await runSweep()
+    await runSyncAll()
     expect(await cluster.secret(account)).toEqual(before)
   }
 }
@@ -238,8 +238,8 @@ describe('the Event for a removed user', () => {
   test('is sent once, on the application, and names only passwords that someone may know', async () => {
     for (const origin of ['NotIssued', 'Migrated', 'Minted', 'Revoked'])
       await cluster.put(origin.toLowerCase(), { origin })
-    await runSweep()
-    await runSweep()
+    await runSyncAll()
+    await runSyncAll()
     expect(cluster.events).toMatchObject([
       {
         type: 'Warning',

@@ -22,15 +22,15 @@ import {
   RELEASE_PATH,
   RESTORED,
   reads,
+  reportOf,
   resetCluster,
-  runSweep,
+  runSyncAll,
   secretPath,
   setRules,
   setSchema,
   setSecretMeta,
   setSpec,
   startDeleting,
-  swept,
   WEB,
 } from '../../../support/in-memory/sync-fixture.ts'
 import {
@@ -75,7 +75,7 @@ describe('a missing Secret', () => {
     ['the release is deployed but still new', () => installed(NOW).then(() => cluster.pass(GRACE_MS - 1000))],
   ])('is seeded if %s', async (_, arrange) => {
     await arrange()
-    expect(await runSweep()).toEqual(swept({ releases: 1, synced: 1, created: 1 }))
+    expect(await runSyncAll()).toEqual(reportOf({ releases: 1, synced: 1, created: 1 }))
     const fields = { what: 'created', credential: WEB, namespace: TENANT, by: BY }
     expect(cluster.logged).toContainEqual({ event: 'account_secret', fields })
   })
@@ -110,10 +110,10 @@ describe('a missing Secret', () => {
     beforeEach(() => installed(LONG_AGO))
 
     test.each([SEED, `apps.cozystack.io-${SEED}`])(
-      'is seeded by a sweep if the release has %s',
+      'is seeded by a full sync if the release has %s',
       async (key) => {
         await annotate({ [key]: 'true' })
-        expect(await runSweep()).toEqual(swept({ releases: 1, synced: 1, created: 1 }))
+        expect(await runSyncAll()).toEqual(reportOf({ releases: 1, synced: 1, created: 1 }))
       },
     )
 
@@ -286,12 +286,12 @@ describe('a Secret that is declared elsewhere', () => {
       'it declares itself',
       () => cluster.put('web', { ...unowned, annotations: marks({ format: 'sha256' }) }),
     ],
-  ])('is never written by a sync, a sweep or adopt if %s', async (_, arrange) => {
+  ])('is never written by a sync, a full sync or adopt if %s', async (_, arrange) => {
     await arrange()
     await warning('AccountSecretForeign')
     await land({ values: {} })
     cluster.pass(GRACE_MS)
-    await runSweep()
+    await runSyncAll()
     await adopt(cluster.services.kube, { namespace: undefined, release: undefined }, {})
     expect(cluster.writes()).toEqual([])
   })

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
 import type { AnchorDeclaration } from '../../../../src/platform/trust-anchor/declaration.ts'
-import { sweepAnchors } from '../../../../src/platform/trust-anchor/sweep.ts'
+import { reconcileAllAnchors } from '../../../../src/platform/trust-anchor/reconcile-all.ts'
 import { pick, type Random, seeded } from '../../../support/fuzz/http.ts'
 import { RELEASES, SECRETS } from '../../../support/in-memory/sync-place.ts'
 import type { Anything } from '../../../support/kube.ts'
@@ -113,9 +113,9 @@ test('random changes never publish a private key, modify an unrelated Secret or 
       }
     }
     // Left alone, it comes to rest.
-    await sweepAnchors(acme.services)
+    await reconcileAllAnchors(acme.services)
     const made = acme.writes().length
-    await sweepAnchors(acme.services)
+    await reconcileAllAnchors(acme.services)
     expect(acme.writes().slice(made), `MINTONCE_FUZZ_SEED=${seed}, run ${run}`).toEqual([])
     published += acme.writes().filter((write) => write.endsWith(`secrets/${TARGET}`)).length
     expect(JSON.stringify([acme.events, acme.logged])).not.toContain('c2VjcmV0')

@@ -306,8 +306,8 @@ describe('a tick', () => {
     expect(app.argumentsOf('updateTenantProjectionStatus')).toHaveLength(1)
   })
 
-  test('sweeps CAs even if the releases fail, and reports either failure', async () => {
-    const releases = published({}, { sweep: async () => fail({ reason: 'kube_timeout', call: 'list' }) })
+  test('reconciles all CAs even if the releases fail, and reports either failure', async () => {
+    const releases = published({}, { syncAll: async () => fail({ reason: 'kube_timeout', call: 'list' }) })
     expect((await tick(releases)).status).toBe(503)
     expect(releases.argumentsOf('updateTenantProjectionStatus')).toHaveLength(1)
     const anchors = published({

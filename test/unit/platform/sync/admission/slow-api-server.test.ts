@@ -12,7 +12,7 @@ import {
   cluster,
   manyUsers,
   resetCluster,
-  runSweep,
+  runSyncAll,
 } from '../../../../support/in-memory/sync-fixture.ts'
 import type { Anything } from '../../../../support/kube.ts'
 import { createOf, newRelease, rejectionIn } from '../../../../support/samples/admission.ts'
@@ -64,7 +64,7 @@ test('each retry creates more seeds, and a sync adopts them all once the release
 
   const seeds = await cluster.secrets()
   const { uid } = (await cluster.orders(USERS)).metadata
-  await runSweep()
+  await runSyncAll()
   expect(await cluster.secrets()).toMatchObject(
     seeds.map(({ data }) => ({ data, metadata: { ownerReferences: [{ uid }] } })),
   )
@@ -82,10 +82,10 @@ test.each([
   expect(await cluster.secret('u0')).toEqual(before)
 })
 
-test('a sweep keeps an old seed whose release was stored after the sweep listed the releases', async () => {
+test('a full sync keeps an old seed whose release was stored after the full sync listed the releases', async () => {
   await cluster.put('u0', ABANDONED)
   cluster.pass(GRACE_MS)
   beforeNext('getHelmRelease', () => cluster.orders(USERS))
-  await runSweep()
+  await runSyncAll()
   expect(await cluster.secrets()).toHaveLength(1)
 })

@@ -1,6 +1,6 @@
 /**
- * The sweep of account Secrets in all namespaces, which catches the changes that admission and hints have missed. A
- * tick (`../hints/follow.ts`) or `../sweep-once.ts` starts it.
+ * The full sync of account Secrets in all namespaces, which catches the changes that admission and hints have missed. A
+ * tick (`../hints/follow.ts`) or `../full-sync.ts` starts it.
  */
 import { forEachLimited } from '../../core/concurrency.ts'
 import { fail, ok, type Result } from '../../core/result.ts'
@@ -18,12 +18,12 @@ import type { CredentialRules } from '../../definitions/rules.ts'
 import type { KubeCallOptions, KubeListOptions } from '../../k8s/kube.ts'
 import { listAll } from '../../k8s/list-all.ts'
 import { CONCURRENCY } from './concurrency.ts'
-import { isOrphan, type ListedSecret, sweepOrphan, toListed } from './orphans.ts'
+import { handleOrphan, isOrphan, type ListedSecret, toListed } from './orphans.ts'
 import { planOf } from './plan.ts'
 import { type ReleaseName, type SyncServices, sync } from './sync.ts'
 
-/** What a sweep found and did, in numbers. */
-export interface SweepReport {
+/** What a full sync found and did, in numbers. */
+export interface SyncAllReport {
   /** Releases examined. */
   readonly releases: number
   /** Releases that needed a sync. */
@@ -40,7 +40,7 @@ export interface SweepReport {
   readonly failures: number
 }
 
-export interface SweepOptions extends KubeCallOptions {
+export interface SyncAllOptions extends KubeCallOptions {
   /** The author of new history entries. */
   readonly by: string
 }
@@ -52,10 +52,10 @@ const WRITES = ['created', 'adopted', 'marked', 'deleted'] as const
  * releases that need it, with fresh reads. If a list fails, nothing is written. Kinds without valid rules are
  * left alone.
  */
-export async function sweep(
+export async function syncAll(
   services: SyncServices,
-  { by, ...options }: SweepOptions,
-): Promise<Result<SweepReport>> {
+  { by, ...options }: SyncAllOptions,
+): Promise<Result<SyncAllReport>> {
   const { kube, deps } = services
   const definitions = await services.definitions.read(options)
   if (!definitions.ok) return definitions
@@ -88,7 +88,7 @@ export async function sweep(
     }
   }
   const removeOrphan = async (orphan: ListedSecret) => {
-    const counter = await sweepOrphan(services, orphan, options)
+    const counter = await handleOrphan(services, orphan, options)
     if (counter !== undefined) report[counter] += 1
   }
   await forEachLimited(targets, CONCURRENCY, syncRelease, options.signal)

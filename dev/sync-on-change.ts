@@ -11,7 +11,7 @@ const LISTS = [
 ]
 
 /**
- * Whether the cluster has the CRD from `examples/local-development`. A sweep creates and deletes Secrets in every
+ * Whether the cluster has the CRD from `examples/local-development`. A full sync creates and deletes Secrets in every
  * namespace, which a working copy must not do to a real platform merely because it was started.
  */
 export async function isDevelopmentCluster(kube: Fetch): Promise<boolean> {
@@ -20,11 +20,11 @@ export async function isDevelopmentCluster(kube: Fetch): Promise<boolean> {
 }
 
 /**
- * Returns a function that sweeps a development cluster if a definition or a release has changed since `sweep` last
- * returned true. Sweeping every time would flood the terminal and repeat every warning Event.
+ * Returns a function that fully syncs a development cluster if a definition or a release has changed since `sync` last
+ * returned true. Syncing every time would flood the terminal and repeat every warning Event.
  */
-export function createSweepOnChange(kube: Fetch, sweep: () => Promise<boolean>): () => Promise<void> {
-  let sweptVersions = ''
+export function createSyncOnChange(kube: Fetch, sync: () => Promise<boolean>): () => Promise<void> {
+  let syncedVersions = ''
   return async () => {
     // The CRDs can be created or replaced while the worker is running.
     if (!(await isDevelopmentCluster(kube))) return
@@ -33,7 +33,7 @@ export function createSweepOnChange(kube: Fetch, sweep: () => Promise<boolean>):
       .flatMap((list) => listAt(list, 'items'))
       .map((item) => textAt(item, 'metadata', 'resourceVersion'))
       .join()
-    if (versions !== sweptVersions && (await sweep())) sweptVersions = versions
+    if (versions !== syncedVersions && (await sync())) syncedVersions = versions
   }
 }
 

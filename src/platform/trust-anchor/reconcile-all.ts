@@ -1,5 +1,5 @@
 /**
- * The part of a sweep that publishes CA certificates, which catches changes that no hint has reported, such as a
+ * The part of a full sync that publishes CA certificates, which catches changes that no hint has reported, such as a
  * renewed CA. A "declaration" is an object that asks for a CA to be published (`declaration.ts`).
  */
 import { forEachLimited } from '../../core/concurrency.ts'
@@ -10,7 +10,7 @@ import { listFallbacks, listProjections } from './find.ts'
 import { reconcileAndLog } from './reconcile.ts'
 import type { AnchorServices } from './services.ts'
 
-export interface AnchorSweepReport {
+export interface AnchorsReport {
   readonly declarations: number
   /** Declarations whose CA is published, or that ask for none. */
   readonly ready: number
@@ -26,10 +26,10 @@ const CONCURRENCY = 8
  * Reconciles the declarations of all namespaces. If a list fails, nothing is written. Fails with a `kube_*`
  * reason or `caller_gone`.
  */
-export async function sweepAnchors(
+export async function reconcileAllAnchors(
   services: AnchorServices,
   options: KubeCallOptions = {},
-): Promise<Result<AnchorSweepReport>> {
+): Promise<Result<AnchorsReport>> {
   const scope = { ...services, namespace: undefined, options }
   const projections = await listProjections(scope)
   if (!projections.ok) return projections

@@ -1,7 +1,7 @@
 import { expect, test, vi } from 'vitest'
-import { createSweepOnChange } from '../../../dev/sweep-on-change.ts'
+import { createSyncOnChange } from '../../../dev/sync-on-change.ts'
 
-test('sweeps once per change, and only while the cluster has the development CRD', async () => {
+test('syncs once per change, and only while the cluster has the development CRD', async () => {
   let labels = {}
   let resourceVersion = '1'
   const kube = async ({ url }: Request) =>
@@ -10,18 +10,18 @@ test('sweeps once per change, and only while the cluster has the development CRD
         ? { metadata: { labels } }
         : { items: [{ metadata: { resourceVersion } }] },
     )
-  const sweep = vi.fn(async () => true)
-  const poll = createSweepOnChange(kube, sweep)
+  const sync = vi.fn(async () => true)
+  const poll = createSyncOnChange(kube, sync)
   await poll()
-  expect(sweep).not.toHaveBeenCalled()
+  expect(sync).not.toHaveBeenCalled()
 
   labels = { 'credentials.cozystack.io/development': 'true' }
   await poll()
   await poll()
-  expect(sweep).toHaveBeenCalledOnce()
+  expect(sync).toHaveBeenCalledOnce()
 
   labels = {}
   resourceVersion = '2'
   await poll()
-  expect(sweep).toHaveBeenCalledOnce()
+  expect(sync).toHaveBeenCalledOnce()
 })

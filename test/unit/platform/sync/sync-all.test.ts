@@ -7,7 +7,7 @@ import type { KubeListOptions } from '../../../../src/k8s/kube.ts'
 import { sendOver } from '../../../../src/k8s/send.ts'
 import { mutate } from '../../../../src/platform/sync/admission/mutate.ts'
 import { isOrphan, toListed } from '../../../../src/platform/sync/orphans.ts'
-import { type SweepReport, sweep } from '../../../../src/platform/sync/sweep.ts'
+import { type SyncAllReport, syncAll } from '../../../../src/platform/sync/sync-all.ts'
 import { BY, GRACE_MS, TENANT } from '../../../support/in-memory/sync-cluster.ts'
 import {
   ABANDONED,
@@ -25,15 +25,15 @@ import {
   OLD,
   RESTORED,
   reads,
+  reportOf,
   resetCluster,
-  runSweep,
+  runSyncAll,
   secretPath,
   setLabel,
   setRules,
   setSecretMeta,
   setSpec,
   startDeleting,
-  swept,
   WEB,
 } from '../../../support/in-memory/sync-fixture.ts'
 import {
@@ -51,12 +51,12 @@ import { rules } from '../../../support/samples/orders.ts'
 
 beforeEach(resetCluster)
 
-test('a sweep syncs all kinds and namespaces, and then needs only its lists', async () => {
+test('a full sync syncs all kinds and namespaces, and then needs only its lists', async () => {
   await cluster.orders(users('web', 'report'))
   await addApplication('MariaDB', 'shop', 'tenant-b')
-  expect(await runSweep()).toEqual(swept({ releases: 2, synced: 2, created: 3 }))
+  expect(await runSyncAll()).toEqual(reportOf({ releases: 2, synced: 2, created: 3 }))
   const before = reads().length
-  expect(await runSweep()).toEqual(swept({ releases: 2 }))
+  expect(await runSyncAll()).toEqual(reportOf({ releases: 2 }))
   expect(reads().slice(before)).toEqual([
     'applicationdefinitions',
     'secrets',
@@ -64,9 +64,9 @@ test('a sweep syncs all kinds and namespaces, and then needs only its lists', as
   ])
 })
 
-test('a sweep reads every page, and restarts a list that expires', async () => {
+test('a full sync reads every page, and restarts a list that expires', async () => {
   for (const name of 'abc') await addApplication('Postgres', name)
-  await runSweep()
+  await runSyncAll()
   for (const call of ['listSecrets', 'listHelmReleases'] as const) {
     const list: Anything = cluster.services.kube[call]
     const expireOnce = vi.fn().mockImplementationOnce(() => cluster.sandbox.expireContinueTokens())
@@ -77,37 +77,37 @@ test('a sweep reads every page, and restarts a list that expires', async () => {
       },
     )
   }
-  expect(await runSweep()).toEqual(swept({ releases: 3 }))
+  expect(await runSyncAll()).toEqual(reportOf({ releases: 3 }))
 })
 
 test('a release that fails is counted and logged, and the others continue', async () => {
   for (const name of 'ab') await addApplication('Postgres', name)
   failCalls(/postgres-a$/)
-  expect(await runSweep()).toEqual(swept({ releases: 2, synced: 1, created: 1, failures: 1 }))
+  expect(await runSyncAll()).toEqual(reportOf({ releases: 2, synced: 1, created: 1, failures: 1 }))
   const fields = { namespace: TENANT, release: 'postgres-a', failure: 'kube_error' }
   expect(cluster.logged).toContainEqual({ event: 'sweep_failed', fields })
 })
 
-test('a sweep syncs eight releases at a time', async () => {
+test('a full sync syncs eight releases at a time', async () => {
   for (const name of 'abcdefghij') await addApplication('MariaDB', name)
   const gate = Promise.withResolvers<Anything>()
   const read = vi.spyOn(cluster.services.kube, 'getHelmRelease').mockReturnValue(gate.promise)
-  const sweeping = runSweep()
+  const syncing = runSyncAll()
   await expect.poll(() => read.mock.calls.length).toBe(8)
   gate.resolve(ok(undefined))
-  await sweeping
+  await syncing
   expect(read).toHaveBeenCalledTimes(10)
 })
 
-test('every sweep warns until valuesFrom names the account Secrets', async () => {
+test('every full sync warns until valuesFrom names the account Secrets', async () => {
   await setRules({ valuesPath: '_accounts' })
   const release = await cluster.orders(users('web'))
-  await runSweep()
-  expect(await runSweep()).toEqual(swept({ releases: 1, synced: 1, warnings: 1 }))
+  await runSyncAll()
+  expect(await runSyncAll()).toEqual(reportOf({ releases: 1, synced: 1, warnings: 1 }))
   const { patch }: Anything = await mutate(cluster.services, updateOf(release, {}), {})
   for (const valuesFrom of [patch[0].value, 'not a list']) {
     await setSpec({ valuesFrom })
-    expect(await runSweep()).toEqual(swept({ releases: 1 }))
+    expect(await runSyncAll()).toEqual(reportOf({ releases: 1 }))
   }
 })
 
@@ -130,7 +130,7 @@ test.each<[...Case, string, number]>([
     cluster.pass(GRACE_MS)
     await arrange()
     await expect(cluster.sync()).rejects.toThrow(failure)
-    expect(await runSweep()).toEqual(swept({ releases: 1, synced: 1, created: 1, failures }))
+    expect(await runSyncAll()).toEqual(reportOf({ releases: 1, synced: 1, created: 1, failures }))
     expect(cluster.writes()).toHaveLength(1)
     const skipped = cluster.logged.filter(({ event }) => event === 'sweep_skipped')
     expect(skipped).toMatchObject(Array(failures).fill({ fields: { kind: 'Postgres', failure } }))
@@ -145,13 +145,13 @@ describe('a Secret whose release is gone', () => {
 
   test.each(['NotIssued', 'Revoked'])('is deleted if it is %s', async (origin) => {
     await putOrphan({ origin })
-    expect(await runSweep()).toEqual(swept({ orphansDeleted: 1 }))
+    expect(await runSyncAll()).toEqual(reportOf({ orphansDeleted: 1 }))
     expect(await cluster.secrets()).toEqual([])
   })
 
   test.each(['Minted', 'Migrated'])('is kept with an Event if it is %s', async (origin) => {
     await putOrphan({ origin })
-    expect(await runSweep()).toEqual(swept({ warnings: 1 }))
+    expect(await runSyncAll()).toEqual(reportOf({ warnings: 1 }))
     const regarding = { kind: 'Secret', namespace: TENANT, name: `${WEB}.account` }
     expect(cluster.events).toMatchObject([
       { reason: 'AccountSecretOrphaned', isDeduplicated: true, regarding },
@@ -169,7 +169,7 @@ describe('a Secret whose release is gone', () => {
     ['belongs to a kind that is not served', { labels: { [KIND]: 'Bucket' } }],
   ])('is kept if it %s', async (_, change) => {
     await putOrphan(change)
-    expect(await runSweep()).toEqual(swept())
+    expect(await runSyncAll()).toEqual(reportOf())
     expect(cluster.writes()).toEqual([])
   })
 
@@ -178,12 +178,12 @@ describe('a Secret whose release is gone', () => {
     const { labels, annotations } = metadata
     await cluster.admin.create(SECRETS, { ...secret, metadata: { name: RELEASE, labels, annotations } })
     cluster.pass(GRACE_MS)
-    await runSweep()
+    await runSyncAll()
     expect(await cluster.secrets()).toMatchObject([{ metadata: { name: RELEASE } }])
   })
 
   const reuse = () => setSecretMeta('web', { annotations: marks({ 'release-uid': 'new' }) })
-  test.each<[...Case, Partial<SweepReport>]>([
+  test.each<[...Case, Partial<SyncAllReport>]>([
     ['it is being deleted', () => startDeleting(secretPath('web')), {}],
     ['a create reuses it just before the delete', () => beforeNext('deleteSecret', reuse), {}],
     ['the release cannot be read', () => failCalls(/orders$/, { answer: 404, body: '' }), { failures: 1 }],
@@ -197,7 +197,7 @@ describe('a Secret whose release is gone', () => {
   ])('is kept if %s', async (_, arrange, report) => {
     await putOrphan()
     await arrange()
-    expect(await runSweep()).toMatchObject(ok({ orphansDeleted: 0, failures: 0, ...report }))
+    expect(await runSyncAll()).toMatchObject(ok({ orphansDeleted: 0, failures: 0, ...report }))
     expect(await cluster.secret('web')).toBeDefined()
   })
 
@@ -208,7 +208,7 @@ describe('a Secret whose release is gone', () => {
       await setLabel(KIND, kind)
       await putOrphan({ annotation: metadata.uid })
       await putOrphan({}, 'old')
-      await runSweep()
+      await runSyncAll()
       expect(cluster.writes()).toEqual([`DELETE secrets/${OLD}.account`])
     },
   )
@@ -236,7 +236,7 @@ test.each([3_600_000, -3_600_000])('a clock that is %i ms off keeps the grace pe
     return new Response(body, { status, headers: { Date: new Date(deps.now()).toUTCString() } })
   })
   const kube = createKube({ send, now, timeoutMs: 5000, reportingInstance: 'test', metrics: noMetrics })
-  const run = () => sweep({ ...cluster.services, kube, deps: { ...deps, now } }, { by: BY })
+  const run = () => syncAll({ ...cluster.services, kube, deps: { ...deps, now } }, { by: BY })
   await cluster.orders(users())
   await cluster.deployed()
   const { metadata, ...secret } = await cluster.put('old', { origin: 'NotIssued' })
