@@ -4,23 +4,23 @@ import { mkdir, rm, writeFile } from 'node:fs/promises'
 import { promisify } from 'node:util'
 import { BUNDLES, type BundleName, bundle, SOURCE_MAPS } from './bundles.ts'
 import { writeThirdParty } from './release/third-party.ts'
-import { pageFilesModule } from './web-ui-files.ts'
+import { webUiFilesModule } from './web-ui-files.ts'
 
 const DIST = 'dist'
 const TSC = 'node_modules/typescript/bin/tsc'
 
-/** The other bundles carry the page. Only wrangler, which bundles the worker itself, reads it from `dist`. */
-const TARGETS = [...BUNDLES, 'page'] as const
+/** The other bundles carry the web UI. Only wrangler, which bundles the worker itself, reads it from `dist`. */
+const TARGETS = [...BUNDLES, 'web-ui'] as const
 
 const asked = process.argv.slice(2)
 const names = TARGETS.filter((name) => asked.length === 0 || asked.includes(name))
 const unknown = asked.filter((name) => !TARGETS.some((each) => each === name))
 
 /** Returns the source files of the bundle. The only library in the web UI is Hono, which the server also contains. */
-async function build(name: BundleName | 'page'): Promise<readonly string[]> {
-  if (name === 'page') {
-    await mkdir(`${DIST}/page`, { recursive: true })
-    await writeFile(`${DIST}/page/files.js`, await pageFilesModule())
+async function build(name: BundleName | 'web-ui'): Promise<readonly string[]> {
+  if (name === 'web-ui') {
+    await mkdir(`${DIST}/web-ui`, { recursive: true })
+    await writeFile(`${DIST}/web-ui/files.js`, await webUiFilesModule())
     return []
   }
   if (name === 'client') await promisify(execFile)(process.execPath, [TSC, '-p', 'tsconfig.client.json'])

@@ -2,7 +2,7 @@ import { mkdir, writeFile } from 'node:fs/promises'
 import { basename, dirname, relative, resolve } from 'node:path'
 import { pathToFileURL } from 'node:url'
 import { type BuildOptions, build, type Metafile, type Plugin, transform } from 'esbuild'
-import { embedPageFiles } from './web-ui-files.ts'
+import { embedWebUiFiles } from './web-ui-files.ts'
 
 /** The bundles that ship. Each is built by itself, and shares no file with another. */
 export type BundleName = 'node' | 'cli' | 'worker' | 'client' | 'plugins'
@@ -76,9 +76,9 @@ const OPTIONS: Readonly<Record<BundleName, BuildOptions>> = {
   node: {
     ...NODE,
     entryPoints: [SERVER],
-    plugins: [lazyBeside(SERVER), embedPageFiles],
+    plugins: [lazyBeside(SERVER), embedWebUiFiles],
   },
-  cli: { ...COMMANDS, entryPoints: ['src/cli.ts'], plugins: [embedPageFiles, embedFiles] },
+  cli: { ...COMMANDS, entryPoints: ['src/cli.ts'], plugins: [embedWebUiFiles, embedFiles] },
   plugins: {
     ...COMMANDS,
     entryPoints: ['mint', 'revoke', 'complete-mint', 'complete-revoke'].map(
@@ -93,7 +93,7 @@ const OPTIONS: Readonly<Record<BundleName, BuildOptions>> = {
     conditions: ['workerd', 'worker', 'browser'],
     mainFields: ['module', 'main'],
     external: ['cloudflare:workers', 'node:crypto'],
-    plugins: [embedPageFiles],
+    plugins: [embedWebUiFiles],
   },
   client: { entryPoints: ['src/client/client.ts'], platform: 'neutral', target: 'es2022' },
 }

@@ -1,4 +1,4 @@
-/** Bundles `src/ui` for the browser. A server that runs from source calls this when its page is first opened. */
+/** Bundles `src/ui` for the browser. A server that runs from source calls this when its web UI is first opened. */
 import { readFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import type { Plugin } from 'esbuild'
@@ -9,11 +9,11 @@ const UI = join(import.meta.dirname, '../src/ui')
 let files: Promise<WebUiFiles> | undefined
 
 export function loadWebUiFiles(): Promise<WebUiFiles> {
-  files ??= buildPageFiles()
+  files ??= buildWebUiFiles()
   return files
 }
 
-async function buildPageFiles(): Promise<WebUiFiles> {
+async function buildWebUiFiles(): Promise<WebUiFiles> {
   const [script, style, icon] = await Promise.all([
     bundleForBrowser('main.tsx'),
     bundleForBrowser('styles/page.css'),
@@ -38,14 +38,14 @@ async function bundleForBrowser(entry: string): Promise<string> {
 }
 
 /** The source of a module that has the built files, and needs no bundler. */
-export const pageFilesModule = async (): Promise<string> =>
+export const webUiFilesModule = async (): Promise<string> =>
   `export const loadWebUiFiles = async () => (${JSON.stringify(await loadWebUiFiles())})\n`
 
 /** Puts that module into a bundle. */
-export const embedPageFiles: Plugin = {
+export const embedWebUiFiles: Plugin = {
   name: 'web-ui-files',
   setup({ onLoad, onResolve }) {
     onResolve({ filter: /^#web-ui-files$/ }, () => ({ path: 'built', namespace: 'web-ui-files' }))
-    onLoad({ filter: /.*/, namespace: 'web-ui-files' }, async () => ({ contents: await pageFilesModule() }))
+    onLoad({ filter: /.*/, namespace: 'web-ui-files' }, async () => ({ contents: await webUiFilesModule() }))
   },
 }

@@ -110,7 +110,7 @@ const metrics: Page = {
     metricTable(METRICS.server),
     tableByName(['label', 'values'], LABELS),
     '## Login controller',
-    metricTable(METRICS.helper),
+    metricTable(METRICS.loginController),
     '## AccountSet operator',
     metricTable(METRICS.operator),
   ],

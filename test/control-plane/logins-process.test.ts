@@ -136,7 +136,7 @@ test('watches detect a deleted Secret, a forced password and a revocation despit
   expect(metrics).toContain('mintonce_login_rotations_total{cause="repair"} 2\n')
   expect(metrics).toContain('\nmintonce_login_helper_ready 1\n')
   expect(metrics).not.toContain('reason="WaitingForAccount"')
-  expect(metricsIn(metrics)).toEqual(describedMetrics('helper'))
+  expect(metricsIn(metrics)).toEqual(describedMetrics('loginController'))
   expect(await helper.stop('SIGTERM')).toBe(0)
   for (const line of helper.output().trim().split('\n'))
     expect(JSON.parse(line)).toMatchObject({

@@ -35,6 +35,6 @@ test('an unknown bundle name is rejected', async () => {
   )
   expect({ code, stderr }).toEqual({
     code: 2,
-    stderr: 'there is no bundle nodejs: node, cli, worker, client, page\n',
+    stderr: 'there is no bundle nodejs: node, cli, worker, client, web-ui\n',
   })
 })

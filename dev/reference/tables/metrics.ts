@@ -70,7 +70,7 @@ export const METRICS = {
       meaning: "Always 1. The label is mintonce's version.",
     },
   },
-  helper: {
+  loginController: {
     mintonce_login_password_age_seconds: {
       type: 'gauge',
       labels: ['namespace', 'login'],
