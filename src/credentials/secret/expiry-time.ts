@@ -50,7 +50,7 @@ export function withExpiryLabel(secret: Secret, expiresAt: string | undefined): 
 export function readMaxTtl(secret: Secret): { readonly seconds?: number; readonly problem?: string } {
   const text = textAt(secret.metadata.annotations, MAX_TTL)
   if (text === undefined) return {}
-  // The stored format has no days, because earlier versions cannot read them.
+  // The annotation has only the units of a Go duration, which exclude days.
   const seconds = text.includes('d') ? Number.NaN : Math.floor(parseDuration(text) / 1000)
   if (!(seconds >= MIN_SECONDS && seconds <= MAX_SECONDS)) {
     const problem = `the annotation ${MAX_TTL} must be a duration of at least ${MIN_SECONDS}s in h, m and s, such as 30m or 720h, not ${JSON.stringify(cutBytes(text, 80))}`

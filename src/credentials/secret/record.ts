@@ -26,8 +26,8 @@ export interface HistoryEntry {
   readonly reason?: string
   /**
    * True for a revocation by the Login of the account, which no longer needs the password. Any other revocation may be
-   * a response to a leak. Missing if the account named no Login. Versions before 0.4.0 never wrote it, and those up to
-   * 0.8.0 keep it only if it is true.
+   * a response to a leak. Missing if the account named no Login. Entries from before 0.4.0 lack it too, and those up to
+   * 0.8.0 have it only if it is true.
    */
   readonly isRetirement?: boolean
   /**

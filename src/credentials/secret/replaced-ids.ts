@@ -3,8 +3,7 @@
  * has outlasted its TTL must still find that slot. The newest entry therefore lists the ids of the minted passwords
  * that have left the history, separated by spaces.
  *
- * The list is in `wrote`, which version 0.10.0 keeps and does not show. Its admission policy rejects any new
- * annotation.
+ * The list is stored in `wrote`, which a Credential does not show.
  */
 import { textAt } from '../../core/json.ts'
 import { utf8 } from '../../core/text.ts'

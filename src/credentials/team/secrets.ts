@@ -15,7 +15,7 @@ import { type Team, teamCredential } from './names.ts'
 export const TEAM_OWNER = 'credentials.cozystack.io/team-owner'
 /**
  * The annotation of a team's Secret that holds the password format for its members. It differs from the usual format
- * annotation, so that version 0.3.0 cannot mint the team's Secret itself.
+ * annotation, so that the team's Secret does not declare an account.
  */
 export const TEAM_FORMAT = 'credentials.cozystack.io/team-format'
 /**

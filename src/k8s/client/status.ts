@@ -1,7 +1,7 @@
 /**
  * Writes the status of a cached object. Before version 1.36, kube-apiserver takes a label, an annotation or a finalizer
  * that a status write omits for a removed one. It keeps the value but drops its owner, and a server-side apply can then
- * no longer remove it. A patch would avoid this, but the released roles allow only `update`.
+ * no longer remove it. A patch would avoid this, but the shipped roles allow only `update`.
  */
 import type { Fetch } from '../../core/deps.ts'
 import type { CustomResource } from '../crds/resource.ts'

@@ -108,7 +108,7 @@ function updateClaim(observed: ObservedState, last: Delivery): LoginStep | undef
  * matter who minted the revoked one.
  *
  * The trace is needed only if the history entry lacks `isRetirement`: the account names no Login (`--consent rbac`), its
- * Secret was rebuilt from a template, or an older mint service wrote or serves the entry.
+ * Secret was rebuilt from a template, or the entry predates that field.
  */
 function isUnmarkedRetirement(observed: ObservedState, last: Delivery, active: LoginAccount): boolean {
   const { login, secret, accounts } = observed

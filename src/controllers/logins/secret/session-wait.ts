@@ -1,8 +1,7 @@
 /**
  * Records on the Secret when a rotation began to wait for the old account's database sessions to close, so that
- * `sessionTimeoutSeconds` survives a restart of the controller. This is a separate annotation because version 0.9.0
- * removes unknown fields from the record. During an upgrade, that version and a later one would keep undoing each other's
- * writes.
+ * `sessionTimeoutSeconds` survives a restart of the controller. It has an annotation of its own, which is a stored
+ * format: moving it into the delivery record would restart the waits that are running.
  */
 import { parseJson } from '../../../core/json.ts'
 import { read } from '../../../core/shape.ts'

@@ -208,7 +208,7 @@ function findIdentityRejection(input: PlanInput, { marker, isLocked }: FoundUser
   if (isOwnMarker(input) || (!desired.identity && !marker?.identity)) return undefined
   const user = `The user ${JSON.stringify(desired.username)}`
   if (!desired.identity) return `${user} belongs to one of a team's people. Give this account another name.`
-  // After a rollback, version 0.3.0 has locked the user and written its marker without the identity.
+  // Version 0.3.0 locked such users, and left markers without an identity.
   const hasLostIdentity = marker?.owner === owner && !marker.identity && isLocked
   if (hasLostIdentity) return undefined
   return `${user} exists, and the operator did not create it for this person. An administrator must rename or drop that user.`

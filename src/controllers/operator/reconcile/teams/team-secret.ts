@@ -46,9 +46,8 @@ export const isTeamSecret = ({ set = '', team, credential }: AccountSecret): boo
   team !== undefined && credential === teamCredential({ set, name: team })
 
 /**
- * The username in a team Secret. After a rollback, version 0.3.0 mistakes that Secret for one of a removed account, and
- * deletes it only if it names a user. Every server rejects this name as too long, so that version does not touch any
- * user.
+ * The username in a team Secret, which every server rejects as too long. Do not reword it: `fitsDeclaration` compares it, so
+ * two operators with different texts would keep overwriting each other during an upgrade.
  */
 const placeholderUsername = (team: string): string =>
   `(The team ${team} has no user, because each of its people has their own. This text is too long to be the name of a user on any server.)`
@@ -56,7 +55,7 @@ const placeholderUsername = (team: string): string =>
 const declareTeam = (set: AccountSet, team: TeamSpec, forClients: ForClients): Declaration => ({
   username: placeholderUsername(team.name),
   annotations: {
-    // The format has its own annotation, so that version 0.3.0 cannot mint the team Secret as if it were an account.
+    // The format has its own annotation, so that the team Secret does not declare an account.
     [FORMAT]: undefined,
     [TEAM_FORMAT]: SERVERS[set.spec.server.engine].format,
     [TEAM_OWNER]: ownerOf(set),
