@@ -1,6 +1,9 @@
 /** Shortens lists for messages, which must stay readable and fit into an Event or a status. */
 
-/** Returns "and N more". Stored conversion records contain this phrase, and `platform/conversion/recorded-release.ts` parses it. */
+/**
+ * Returns "and N more". Stored conversion records contain this phrase, and `platform/conversion/recorded-release.ts`
+ * parses it.
+ */
 export const andMore = (count: number): string => `and ${count} more`
 
 /** The first `limit` items, followed by "and N more" if there are others. */
