@@ -10,11 +10,16 @@ import type { HelmRelease } from '../../k8s/objects.ts'
 import { readLegacySecrets } from '../accounts/legacy.ts'
 import type { ReleaseName } from '../sync/sync.ts'
 import { readAdmins } from './admin-secret.ts'
-import { type ConvertedTarget, clearSecrets, clearValues, leftoverNotes } from './clear-plaintext.ts'
+import {
+  type ConvertedTarget,
+  clearSecrets,
+  clearValues,
+  describeRemainingPlaintext,
+} from './clear-plaintext.ts'
 import { convertRelease } from './convert-release.ts'
 import type { ConvertedKind } from './definitions.ts'
 import { passwordsInValues } from './find-plaintext.ts'
-import { chartVersionOf, type RecordedRelease } from './record.ts'
+import { chartVersionOf, type RecordedRelease } from './recorded-release.ts'
 import { pendingNameOf } from './rotate/pending.ts'
 import { rotate, unrotatedUsers } from './rotate/rotate.ts'
 import { sideEffectNotes } from './rotate/rotator.ts'
@@ -22,7 +27,7 @@ import { dropStaleMark, isMarked, isSuspendedElsewhere, resume } from './rotate/
 import type { ReleaseReport } from './run.ts'
 import { isTransient, type JobServices, MAX_ATTEMPTS } from './services.ts'
 import { quoteName, type Skip, skip, skipRelease } from './skip-causes.ts'
-import { type ChartTrust, findObstacle, hasSwitched, notSwitched } from './switched.ts'
+import { type ChartTrust, findReasonToSkip, hasSwitched, notSwitched } from './switched.ts'
 
 /** A recorded release, and what the job remembers about it from one poll to the next. */
 export interface Task extends ReleaseName {
@@ -168,9 +173,9 @@ async function clearAndRotate(
   if (!legacy.ok) return legacy
   const admins = await readAdmins(services, target)
   if (!admins.ok) return admins
-  const obstacle = await findObstacle(services, target, [...legacy.value, ...admins.value.secrets])
-  if (!obstacle.ok) return obstacle
-  if (obstacle.value !== undefined) return ok(withSkip(converted, obstacle.value))
+  const skip = await findReasonToSkip(services, target, [...legacy.value, ...admins.value.secrets])
+  if (!skip.ok) return skip
+  if (skip.value !== undefined) return ok(withSkip(converted, skip.value))
 
   const passwords = await clearValues(services, target)
   if (!passwords.ok) return passwords
@@ -179,7 +184,7 @@ async function clearAndRotate(
   if (!cleared.ok) return cleared
   const { keys, deletedSecrets, remaining } = cleared.value
   const { due, notRotated } = unrotatedUsers(target, remaining)
-  const notes = [...converted.notes, ...leftoverNotes(target, remaining)]
+  const notes = [...converted.notes, ...describeRemainingPlaintext(target, remaining)]
   const report = {
     ...converted,
     notes,

@@ -11,7 +11,7 @@ import { findUnwired } from '../accounts/values-from.ts'
 import { conditionOf, hasLanded } from '../sync/release-state.ts'
 import type { ConvertedTarget } from './clear-plaintext.ts'
 import { usesAccounts } from './deployed-chart.ts'
-import { chartVersionOf, type RecordedRelease } from './record.ts'
+import { chartVersionOf, type RecordedRelease } from './recorded-release.ts'
 import { isMarked } from './rotate/suspension.ts'
 import type { ConvertServices } from './services.ts'
 import { quoteName, type Skip, skip, skipRelease } from './skip-causes.ts'
@@ -46,7 +46,7 @@ export interface ChartTrust {
 }
 
 /** Returns a skip if the release is on a new chart version, but its plaintext passwords must stay for now. */
-export async function findObstacle(
+export async function findReasonToSkip(
   services: ConvertServices,
   target: ConvertedTarget & ChartTrust,
   secrets: readonly StoredSecret[],

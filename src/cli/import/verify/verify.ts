@@ -5,7 +5,7 @@ import { exitCodeOf, type ImportServices } from '../services.ts'
 import { oneLine } from '../wording.ts'
 import { type Assessment, assess, type FolderOptions } from './assess.ts'
 import { describeChecks, describeLockouts, describeStop, WAIVER } from './checklist.ts'
-import { readRecord } from './folder.ts'
+import { readPlan } from './folder.ts'
 import { hasOldPassword, keptApplicationOf, type State, type UserState, withState } from './state.ts'
 
 export interface VerifyOptions extends FolderOptions {
@@ -26,7 +26,7 @@ export function runVerify(options: VerifyOptions, services: ImportServices): Pro
     const hasPassed = options.requiresReady ? assessment.blockers.length === 0 : assessment.isEquivalent
     return hasPassed && assessment.lockouts.length === 0 ? 0 : 1
   }
-  const run = async () => withState(options.folder, await readRecord(options.folder), services, verify)
+  const run = async () => withState(options.folder, await readPlan(options.folder), services, verify)
   return exitCodeOf(services, run(), describeStop)
 }
 
@@ -43,19 +43,19 @@ async function isFinished(user: UserState, { set, server }: State): Promise<bool
   return !(await Promise.all(checks)).includes(true)
 }
 
-/** Returns the last lines of the report. A *leftover* is a finding that remains after the old password was revoked. */
+/** Returns the last lines of the report. */
 async function describeNextStep(
   state: State,
   assessment: Assessment,
   { folder, accepted }: FolderOptions,
   services: ImportServices,
 ): Promise<readonly string[]> {
-  const { isEquivalent, blockers, leftovers, lockouts } = assessment
+  const { isEquivalent, blockers, lateFindings, lockouts } = assessment
   const readme = pathIn(folder, 'README.md')
   if (state.users.length === 0) return ['This import moves no application, so there is nothing to finish.']
   if (lockouts.length > 0) return describeLockouts(state, assessment, folder)
   if ((await Promise.all(state.users.map((user) => isFinished(user, state)))).every(Boolean))
-    return leftovers.length > 0
+    return lateFindings.length > 0
       ? ['The old passwords are revoked. Next step: resolve the findings above.']
       : ['The import is finished.']
   if (!isEquivalent)

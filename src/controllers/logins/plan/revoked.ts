@@ -7,7 +7,7 @@
 import { fullName, isSameName, type Login, rotationRequest } from '../../../k8s/crds/login.ts'
 import { hasLivePassword, holds, isStale, type LoginAccount, toPasswordRef } from '../accounts.ts'
 import { hasNewRequest } from '../schedule.ts'
-import { findUnrecorded } from '../secret/record.ts'
+import { findUnrecorded } from '../secret/last-delivery.ts'
 import { type ClaimAnswers, type Delivery, readClaim, withClaim } from '../secret/secret.ts'
 import { hasOlderSecret, listStillRetiring, predatesDelivery } from './restored-password.ts'
 import { type LoginStep, type ObservedState, stopWith } from './step.ts'
@@ -108,7 +108,7 @@ function updateClaim(observed: ObservedState, last: Delivery): LoginStep | undef
  * matter who minted the revoked one.
  *
  * The trace is needed only if the history entry lacks `isRetirement`: the account names no Login (`--consent rbac`), its
- * Secret was rebuilt from a template, or an older mint service wrote or serves the entry.
+ * Secret was rebuilt from a template, or the entry predates that field.
  */
 function isUnmarkedRetirement(observed: ObservedState, last: Delivery, active: LoginAccount): boolean {
   const { login, secret, accounts } = observed
