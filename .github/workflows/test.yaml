@@ -119,7 +119,7 @@ jobs:
           path: ci-logs
           retention-days: 14
 
-  # The only job with Docker, kind and the public images. The runner has every program that the README asks for.
+  # The only job with Docker, kind and the public images. The runner has every program that the quick start asks for.
   quick-start:
     runs-on: ubuntu-24.04
     timeout-minutes: 30
@@ -127,16 +127,17 @@ jobs:
       - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
         with:
           persist-credentials: false
-      - run: npm ci
-      - name: Run the commands of the README's quick start
+      - name: Run the main steps of the quick start
         run: |
-          awk '/^## / { section = $0 } /^```/ { isCommand = /sh$/; next } isCommand && section == "## Quick start"' README.md >"$RUNNER_TEMP/quick-start.sh"
+          awk '/^## / { section = $0 } /^<!-- / { id = $3 } /^```/ { isCommand = /sh$/; next }
+            isCommand && (section == "## Prerequisites" || id ~ /^#tutorial-(install|deploy|start|psql|rotate)$/)' \
+            docs/getting-started/quick-start.md >"$RUNNER_TEMP/quick-start.sh"
           bash -euxo pipefail "$RUNNER_TEMP/quick-start.sh" | tee "$RUNNER_TEMP/output"
       - name: Check the users of the application and of the person
         run: |
           grep -Fx 'web-a|app_owner' "$RUNNER_TEMP/output"
           grep -Fx 'web-b|app_owner' "$RUNNER_TEMP/output"
-          tail -n 1 "$RUNNER_TEMP/output" | grep _analysts_
+          grep _analysts_ "$RUNNER_TEMP/output"
       - name: Collect the logs
         if: failure() || cancelled()
         run: |

@@ -1,5 +1,5 @@
 # An empty PostgreSQL server that uses the official image. It is a stand-in for your own server: one pod, no backups.
-# It waits for the Secrets orders-admin and orders-tls, which you create as shown in the quick start of the README.
+# It waits for the Secrets orders-admin and orders-tls, which you create as shown in docs/getting-started/quick-start.md.
 apiVersion: v1
 kind: Namespace
 metadata:

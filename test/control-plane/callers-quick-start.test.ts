@@ -1,4 +1,4 @@
-/** The curl example, on a cluster that has only what the README's quick start creates. */
+/** The curl example, on a cluster that has only what the quick start creates. */
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest'
 import { GROUP } from '../support/control-plane/aggregated.ts'
 import { registerApiService } from '../support/control-plane/api-service.ts'

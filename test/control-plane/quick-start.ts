@@ -1,4 +1,4 @@
-/** The README's quick start without a node: the shipped permissions and policies, the operator, PostgreSQL and the AccountSet. */
+/** The quick start without a node: the shipped permissions and policies, the operator, PostgreSQL and the AccountSet. */
 import { readFile } from 'node:fs/promises'
 import { installOperator } from '../support/control-plane/account-set-place.ts'
 import { installPermissions } from '../support/control-plane/readme-cluster.ts'

@@ -1,4 +1,4 @@
-/** The README, the tutorial, docs/people/teams.md and docs/databases/accountsets.md. They share one PostgreSQL that has no operator. */
+/** The quick start, docs/people/teams.md and docs/databases/accountsets.md. They share one PostgreSQL that has no operator. */
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest'
 import type { Anything } from '../../support/kube.ts'
 import { apply, get, kubectl, patch, retry, rolledOut } from '../../support/node/cluster.ts'
@@ -54,7 +54,7 @@ beforeAll(async () => {
   withPlugins()
   await withEmptyCluster()
   page = await openAfterReadme('docs/databases/accountsets.md')
-  await page.run('#readme-install')
+  await page.run('#tutorial-install')
   await kubectl('wait --for=condition=Available --timeout=3m apiservice/v1alpha1.credentials.cozystack.io')
 })
 afterAll(async () => {
@@ -69,7 +69,7 @@ test('the example becomes ready when its manifests are applied in reverse order'
   const isNamespace = ({ kind }: Anything) => kind === 'Namespace'
   await apply([...objects.filter(isNamespace), ...objects.filter((each) => !isNamespace(each))])
 
-  expect(await page.run('#readme-start')).toMatch(/\nweb-a\|app_owner\n$/)
+  expect(await page.run('#tutorial-deploy', '#tutorial-start')).toMatch(/\nweb-a\|app_owner\n$/)
 })
 
 describe('the quick start is hardened', () => {
@@ -88,10 +88,6 @@ describe('the quick start is hardened', () => {
 
 test("the tutorial's steps for people print what it shows", async () => {
   await followTutorialForPeople(page, async () => (await sessionsOf('jane_analysts_%')) === '1')
-})
-
-test("the README's command opens psql as the caller's own user", async () => {
-  expect(await page.run('#readme-psql')).toBe('admin_analysts_d595a3df\n')
 })
 
 test('the quick start survives a typo in host followed by the deletion of its pods', async () => {
@@ -135,8 +131,8 @@ test(`${ROTATIONS} rotations cause no failed connections, and the last waits for
   await loginIsReady()
   expect(await psql(await deliveredUri('orders'), 'create table made (); select session_user')).toBe('web-a')
   await followTutorialRotation(page)
-  // The README shows the first rotation. This is the second, which goes back.
-  expect(await page.run('#readme-rotate')).toMatch(/\nDelivered: .*web-a\nweb-a\|app_owner\n$/)
+  // The quick start shows the first rotation. This is the second, which goes back.
+  expect(await page.run('#tutorial-rotate')).toMatch(/\nDelivered: .*web-a\nweb-a\|app_owner\n/)
   for (let request = 3; request < ROTATIONS; request += 1) {
     await requestRotation(request)
     await loginIsReady()

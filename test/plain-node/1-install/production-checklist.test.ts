@@ -1,4 +1,4 @@
-/** The production checklist, on what the README's quick start leaves. account-sets.test.ts checks that this setup is hardened. */
+/** The production checklist, on what the quick start leaves. account-sets.test.ts checks that this setup is hardened. */
 import { readFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
@@ -37,7 +37,13 @@ beforeAll(async () => {
   withPlugins()
   page = await openWithBuild('docs/installation/production-checklist.md')
   await withEmptyCluster()
-  await page.run('#readme-install', '#readme-start', '#readme-rotate', '#readme-psql')
+  await page.run(
+    '#tutorial-install',
+    '#tutorial-deploy',
+    '#tutorial-start',
+    '#tutorial-rotate',
+    '#tutorial-psql',
+  )
 })
 afterAll(async () => {
   await withoutOperator()
@@ -110,7 +116,7 @@ test('applying the manifests again after a rotation replaces no pod', async () =
   }
   const pods = await listPods()
   await expectNoDrift()
-  await page.run('#readme-install')
+  await page.run('#tutorial-install')
   await kubectl(`apply -f ${EXAMPLE}`)
   expect(pods).toEqual(expect.arrayContaining(await listPods()))
   await expectApplicationAs('web-a')

@@ -1,4 +1,4 @@
-/** Observes the server and the application of the README's quick start. */
+/** Observes the server and the application of the quick start. */
 import { cp } from 'node:fs/promises'
 import { join } from 'node:path'
 import { expect } from 'vitest'

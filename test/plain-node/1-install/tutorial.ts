@@ -1,15 +1,13 @@
-/** The steps of docs/getting-started/tutorial.md. account-sets.test.ts calls them, because that file has the example's database. */
+/** The steps of docs/getting-started/quick-start.md. account-sets.test.ts calls them, because that file has the example's database. */
 import { expect } from 'vitest'
 import { retry } from '../../support/node/cluster.ts'
-import { codeOf } from '../../support/pages/code.ts'
 import type { Followed } from '../../support/pages/follow.ts'
 import { expectSample } from '../samples.ts'
 
 /** Expects the example to be running, with no person in its team yet. `hasSession` says whether Jane is logged in. */
 export async function followTutorialForPeople(page: Followed, hasSession: () => Promise<boolean>) {
   expectSample(await page.run('#tutorial-install'), '#tutorial-install-output')
-  // The README's commands have deployed the example. Repeating them must not replace the admin password.
-  expect(codeOf('#readme-start')).toContain(codeOf('#tutorial-deploy'))
+  // The example is already deployed. Repeating the commands must not replace the admin password.
   await expect(page.run('#tutorial-deploy')).rejects.toThrow('"orders-admin" already exists')
   expectSample(await page.run('#tutorial-start'), '#tutorial-start-output')
   await retry(async () => expectSample(await page.run('#tutorial-list'), '#tutorial-list-output'))

@@ -17,8 +17,8 @@ export const REPORT_MS = 60_000
 export async function startDatabase(): Promise<void> {
   await removeExamples()
   await withOperator()
-  const page = await openAfterReadme('README.md')
-  await page.run('#readme-start').finally(page.remove)
+  const page = await openAfterReadme('docs/getting-started/quick-start.md')
+  await page.run('#tutorial-deploy', '#tutorial-start').finally(page.remove)
   await kubectl('delete namespace shop --wait=false')
 }
 

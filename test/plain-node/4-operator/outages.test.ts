@@ -1,4 +1,4 @@
-/** "The application is down" in docs/applications/rotation-problems.md, with the README's example and real pods. */
+/** "The application is down" in docs/applications/rotation-problems.md, with the quick start's example and real pods. */
 
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest'
 import type { Anything } from '../../support/kube.ts'
@@ -15,8 +15,8 @@ const ENFORCE = 'pod-security.kubernetes.io/enforce'
 beforeAll(async () => {
   await removeExamples()
   await withOperator()
-  const page = await openAfterReadme('README.md')
-  await page.run('#readme-start').finally(page.remove)
+  const page = await openAfterReadme('docs/getting-started/quick-start.md')
+  await page.run('#tutorial-deploy', '#tutorial-start').finally(page.remove)
 })
 afterAll(removeExamples)
 

@@ -44,7 +44,7 @@ const IMAGES_OF_JOB: Readonly<Record<string, readonly string[]>> = {
   ],
 }
 
-/** All that the usual run starts on the node: the README's quick start, and an upgrade. */
+/** All that the usual run starts on the node: the quick start, and an upgrade. */
 const USUAL_IMAGES: readonly string[] = [...COMMON, IMAGES.released]
 
 /** Loading images is most of the node's start. `asked` is a job or a list of images, and otherwise all are wanted. */

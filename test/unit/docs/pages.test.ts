@@ -97,12 +97,12 @@ test('docs/getting-started/using-cloudnativepg.md shows the Login of its example
   expect(yamlIn('docs/getting-started/using-cloudnativepg.md')).toContainEqual(login)
 })
 
-test("the README and the tutorial show their example's AccountSet, Login and variable", async () => {
+test("the README and the quick start show their example's AccountSet, Login and variable", async () => {
   const [accountSet] = await readObjects('examples/getting-started/orders.yaml')
   const [, login, deployment] = await readObjects('examples/getting-started/shop.yaml')
   const [{ env }] = deployment.spec.template.spec.containers
   expect(yamlIn('README.md').slice(1)).toEqual([accountSet])
-  expect(yamlIn('docs/getting-started/tutorial.md')).toEqual([login, { env }])
+  expect(yamlIn('docs/getting-started/quick-start.md')).toEqual([accountSet, login, { env }])
 })
 
 test('the README shows an excerpt of the definition that the sandbox serves', () => {
