@@ -128,17 +128,6 @@ describe('docs/platform/upgrading-and-uninstalling.md', () => {
     expect(await mint()).toMatchObject({ code: 0 })
   })
 
-  test('rolling back: restores the old image and the old revision', async () => {
-    await eventually('both images have been', async () => {
-      const { items } = await read(plane, 'replicasets', ...IN)
-      return items.length === 2
-    })
-    await page.run('#platform-rolling-back')
-    expect(await imageOf('deployment/mintonce-apiserver')).toBe(`ghcr.io/mintonce/mintonce:${VERSION}`)
-    const { spec } = await read(plane, 'ksvc/mintonce', ...IN)
-    expect(spec.traffic).toEqual([{ revisionName: 'mintonce-00001', percent: 100 }])
-  })
-
   test('certificates: the Secrets are deleted, and the pods restart', async () => {
     await page.run('#platform-certificates')
     expect(await succeed(plane, ['get', 'secrets', ...IN, '-o', 'name'])).toBe('')

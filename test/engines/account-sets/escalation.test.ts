@@ -7,7 +7,6 @@ import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { IS_USUAL_RUN } from '../../sizes.ts'
 import { startPostgresql } from '../../support/databases/postgresql.ts'
 import { type Client, type DatabaseServer, newPassword } from '../../support/databases/server.ts'
-import { codeOf } from '../../support/pages/code.ts'
 import { IS_SOAK } from '../../support/soak.ts'
 import { addLevels, allowedOf, createShop, may, type Shop, superuserOf } from './access-kit.ts'
 import { actsAs, existingShop } from './access-postgresql.ts'
@@ -375,21 +374,6 @@ function testAdminFunctions(kit: Kit): void {
     read.spec = { access: 'read' }
     await shop.apply()
     expect(await may(await shop.enter(read), 'SET ROLE postgres')).toBe(false)
-  })
-
-  test("the upgrade guide's query lists the code that can run as an admin", async () => {
-    const { shop, asApp } = await existingShop(kit)
-    const [setPath, query = ''] = codeOf('#upgrading-admin-code').split(/(?<=;)\n/)
-    const adminUser = await superuserOf(kit)
-    const session = await kit.connect(adminUser.username, adminUser.password, { database: shop.name })
-    await session.query(setPath ?? '')
-    await asApp('CREATE FUNCTION own() RETURNS int SECURITY DEFINER RETURN 1')
-    expect(await session.query(query)).toEqual([])
-    await shop.asAdmin(`CREATE SCHEMA vault; ${LEAK} ${AUDITED} ${AUDIT_TRIGGER}`)
-    expect(await session.query(query)).toEqual([
-      { kind: 'function', name: 'vault.verifier()' },
-      { kind: 'trigger on', name: 'public.items' },
-    ])
   })
 
   const GREET = `CREATE FUNCTION greet() RETURNS text SECURITY DEFINER SET search_path = public LANGUAGE plpgsql

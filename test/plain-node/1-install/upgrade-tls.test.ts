@@ -154,9 +154,9 @@ describe.runIf(process.env.TEST_IMAGE === IMAGES.mintonce)(
 
     test('the way back keeps it, also through a rotation by the last release', async () => {
       await apply(PLAIN.map((each) => accountSetOf({ ...each, clientTLS: { mode: 'unspecified' } })))
-      const notes = await open('docs/upgrade-notes/from-0-11-0.md')
-      onTestFinished(notes.remove)
-      await notes.run('#back-client-tls')
+      const changelog = await open('CHANGELOG.md')
+      onTestFinished(changelog.remove)
+      await changelog.run('#back-client-tls')
       expect(await byName('-n db accountsets', ({ spec }) => spec.server.clientTLS)).toEqual({
         ...forAll(running, { mode: 'verify-full' }),
         ...forAll(PLAIN, undefined),

@@ -31,8 +31,8 @@ describe('the documentation of the kubectl plugins', () => {
   })
 })
 
-// The upgrade notes also describe earlier versions.
-describe.each(PAGES.filter((path) => !path.startsWith('docs/upgrade-notes/')))('%s', (path) => {
+// The changelog also describes earlier versions.
+describe.each(PAGES.filter((path) => path !== 'CHANGELOG.md'))('%s', (path) => {
   test('does not pass --wait to kubectl revoke, which waits by default', async () => {
     expect((await readText(path)).match(/kubectl revoke [^`\n]*--wait(?!=)/g)).toBeNull()
   })

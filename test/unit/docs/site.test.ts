@@ -1,4 +1,4 @@
-import { dirname, relative } from 'node:path'
+import { dirname } from 'node:path'
 import { expect, test } from 'vitest'
 import { convertPage, linkOnSite, REPOSITORY, SOURCES } from '../../../site/pages.ts'
 import { buildSidebar } from '../../../site/sidebar.ts'
@@ -42,7 +42,7 @@ test('the site has every page, and its sidebar lists each guide once', () => {
   expect(SOURCES).toEqual(expect.arrayContaining([...PAGES]))
   const links = buildSidebar().flatMap(({ items }) => items.map(({ link }) => link))
   expect(links).toEqual([...new Set(links)])
-  for (const page of PAGES.filter((each) => /^docs\/(?!.*README|contributing|upgrade-notes)/.test(each)))
+  for (const page of PAGES.filter((each) => /^docs\/(?!.*README|contributing)/.test(each)))
     expect(links).toContain(`/${page.replace(/\.md$/, '')}`)
 })
 
@@ -65,14 +65,11 @@ test.each([
   expect(splitWord(word)).toEqual(parts)
 })
 
-test.each([
-  ['CONTRIBUTING.md', 'docs/contributing/'],
-  ['docs/upgrade-notes/README.md', 'docs/upgrade-notes/'],
-])('%s lists the pages in %s, which are not in the sidebar', async (index, folder) => {
-  const text = await readText(index)
-  const pages = PAGES.filter((page) => `${dirname(page)}/` === folder && page !== index)
+test('CONTRIBUTING.md lists the pages in docs/contributing, which are not in the sidebar', async () => {
+  const text = await readText('CONTRIBUTING.md')
+  const pages = PAGES.filter((page) => dirname(page) === 'docs/contributing')
   expect(pages).not.toEqual([])
-  for (const page of pages) expect(text).toContain(`](${relative(dirname(index), page)})`)
+  for (const page of pages) expect(text).toContain(`](${page})`)
 })
 
 test('neither npm ci nor the package includes the site or its dependencies', async () => {
