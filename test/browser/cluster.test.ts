@@ -22,7 +22,7 @@ import { startPostgresql } from '../support/databases/postgresql.ts'
 import { type DatabaseServer, runOnce } from '../support/databases/server.ts'
 import { eventually } from '../support/eventually.ts'
 import { codeOf } from '../support/pages/code.ts'
-import { readText } from '../support/pages/page.ts'
+import { readObjects, readText } from '../support/pages/page.ts'
 import { type Running, startProgram } from '../support/processes/program.ts'
 import { sized } from '../support/soak.ts'
 import { builtFile } from '../support/tools/own-build.ts'
@@ -307,7 +307,8 @@ describe('behind oauth2-proxy', () => {
 
     beforeAll(async () => {
       issuer.groups.set(LI, ['analysts']).set(ODD_NAME, ['analysts']).set(ADMINISTRATOR, ['dba'])
-      await place.plane.apply(await codeOf('#page-team-role'))
+      const [teamRole, binding] = await readObjects('examples/account-sets/team-rbac.yaml')
+      await place.plane.apply([{ ...teamRole, rules: teamRole.rules.slice(0, 1) }, binding])
       for (const role of ['mintonce:view', 'mintonce:mint']) {
         const bind = ['create', 'rolebinding', role, '-n', 'db', `--clusterrole=${role}`, '--group=dba']
         expect(await place.plane.kubectl(bind)).toMatchObject({ code: 0 })

@@ -198,7 +198,7 @@ describe.each([
   })
 
   test('kubectl mint lists the accounts', async () => {
-    const { code, stderr } = await run('#worker-tasks-list')
+    const { code, stderr } = await run('#serverless-list')
     expect(code).toBe(2)
     expect(stderr).toMatch(/^db +orders\.analysts +team$/m)
   })
@@ -217,19 +217,19 @@ describe.each([
 
   test('rotate --leaked replaces the password of the application', async () => {
     const leaked = await delivered()
-    const { code, stdout, stderr } = await run('#worker-tasks-leak')
+    const { code, stdout, stderr } = await run('#serverless-leak')
     expect(code, stdout + stderr).toBe(0)
     expect([await site.canLogIn(leaked), await site.canLogIn(await delivered())]).toEqual([false, true])
   })
 
   test('doctor checks the worker', async () => {
-    const { stdout } = await run('#worker-tasks-doctor')
+    const { stdout } = await run('#doctor-run')
     expect(stdout).toMatch(new RegExp(`^ok +api +the mint service at ${server}$`, 'm'))
     expect(stdout).not.toMatch(/^(error|skipped) +api/m)
   })
 
   test('the web UI mints as the user of the token', async () => {
-    const script = `${environment(await createToken())}${codeOf('#worker-tasks-ui').trim()} --no-browser`
+    const script = `${environment(await createToken())}${codeOf('#serverless-ui').trim()} --no-browser`
     const ui = await startProgram(['bash', '-ec', script], {
       cwd: clone.folder,
       env,
@@ -464,7 +464,7 @@ test('without permission to read Secrets, rotate --leaked relies on the password
   const KUBECONFIG = await plane.kubeconfigFor('ada@example.org', [])
   const leaked = await delivered()
   const { code, stdout, stderr } = await inShell(
-    `${await withSavedToken()}KUBECONFIG=${KUBECONFIG} ${codeOf('#worker-tasks-leak')}`,
+    `${await withSavedToken()}KUBECONFIG=${KUBECONFIG} ${codeOf('#serverless-leak')}`,
   )
   expect(code, stdout + stderr).toBe(0)
   expect(await site.canLogIn(leaked)).toBe(false)

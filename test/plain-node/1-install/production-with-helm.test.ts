@@ -88,11 +88,13 @@ async function replacePods(namespace: string, change: () => Promise<unknown>): P
 
 /** "Enabling TLS for a running application" in docs/databases/tls-for-clients.md. */
 async function enableClientTls(): Promise<void> {
-  const { containers, volumes } = parse(codeOf('#tls-pod'))
+  const { containers, volumes } = parse(codeOf('#connecting-pod'))
   volumes[0].secret.optional = true
   const pod = { volumes, containers: [{ name: 'orders', volumeMounts: containers[0].volumeMounts }] }
   await inEachApplication(async (namespace) => {
-    await patch(`-n ${namespace} login/orders`, { spec: { secret: parse(codeOf('#tls-login')).spec.secret } })
+    await patch(`-n ${namespace} login/orders`, {
+      spec: { secret: parse(codeOf('#connecting-login')).spec.secret },
+    })
     const change = JSON.stringify({ spec: { template: { spec: pod } } })
     await replacePods(namespace, () => kubectl(`-n ${namespace} patch deployment/orders -p`, change))
   })

@@ -9,7 +9,7 @@ import { inheritableTlsMode } from '../../../src/k8s/crds/client-tls.ts'
 import { codeOf } from '../../support/pages/code.ts'
 
 const accountSet = parse(codeOf('#tls-account-set'))
-const login = parse(codeOf('#tls-login'))
+const login = parse(codeOf('#connecting-login'))
 
 test('its manifests are valid', () => {
   expect([...readAccountSet(accountSet).problems, ...findRejections('Login', login)]).toEqual([])
@@ -26,7 +26,7 @@ test('the pod gets the documented URI, and mounts the CA at the path in that URI
       tls: { mode: inheritableTlsMode(accountSet.spec.server) ?? 'disable', ca: 'the CA' },
     },
   )
-  const { containers, volumes } = parse(codeOf('#tls-pod'))
+  const { containers, volumes } = parse(codeOf('#connecting-pod'))
   const [{ env, volumeMounts }] = containers
   const [{ key, path }] = volumes[0].secret.items
   expect(decodeData(data[env[0].valueFrom.secretKeyRef.key])).toBe(codeOf('#tls-uri').trim())
