@@ -18,7 +18,10 @@ export const text = (body: string, status = 200): Response =>
   new Response(body, { status, headers: { ...HEADERS, 'Content-Type': 'text/plain; charset=utf-8' } })
 
 /** Responds with the public part of a failure, and keeps all of it for the log. */
-export function reject(c: Context<Env>, failure: Failure): Response {
+export function reject(c: Context<Env>, given: Failure): Response {
+  // A caller who hangs up cancels the calls of its read, and the Kubernetes API is not to blame for that.
+  const isAbandoned = given.reason === 'kube_timeout' && c.req.method === 'GET' && c.req.raw.signal.aborted
+  const failure: Failure = isAbandoned ? { reason: 'caller_gone' } : given
   c.set('failure', failure)
   return statusResponse(toStatus(failure, c.get('group')))
 }

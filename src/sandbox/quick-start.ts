@@ -1,4 +1,4 @@
-/** The manual's running example: the namespace `db`, with the accounts of the README's quick start and `orders.web`. */
+/** The manual's running example: the namespace `db`, with the accounts of the quick start and `orders.web`. */
 import { DELIVERY_API } from '../core/web-ui.ts'
 import { accountSecret } from './account.ts'
 import { exampleBindingsIn, exampleSecret } from './example.ts'

@@ -20,7 +20,7 @@ const BUDGETS = [
   { members: 300, limit: 1200 },
 ]
 
-/** A pooler needs a probe of its mode at login, and gets its connection back whenever the operator waits for a session. */
+/** Two round trips detect the pool mode, and one returns the connection to the pool between two phases of the sweep. */
 const FOR_POOLER = 3
 
 let sets = 0

@@ -189,6 +189,17 @@ describe('a caller who disconnects is not logged as a server error:', () => {
       expect(logged).toMatchObject([{ level: 'info', fields: { failure: { reason: 'caller_gone' } } }])
     }
   })
+
+  test.each([`${CREDENTIALS}/${CREDENTIAL}`, CREDENTIALS])('during the read of %s', async (path) => {
+    const caller = new AbortController()
+    const hangUp = async () => {
+      caller.abort()
+      return lost
+    }
+    const { call, logged } = scriptedApp({ getSecret: hangUp, listSecrets: hangUp })
+    await call(path, { signal: caller.signal })
+    expect(logged).toMatchObject([{ level: 'info', fields: { failure: { reason: 'caller_gone' } } }])
+  })
 })
 
 test('a caller who disconnects during the reads gets no new password', async () => {

@@ -1,4 +1,4 @@
-import { expect, test } from 'vitest'
+import { expect, onTestFinished, test, vi } from 'vitest'
 import { toExchange } from '../../../src/client/exchange.ts'
 import { run } from '../../../src/kubectl/run.ts'
 import { waitUntilApplied } from '../../../src/kubectl/wait.ts'
@@ -100,6 +100,19 @@ test.each([
   }
   const issued: Anything = { status: { id: 'a', issuedAt: 'now' } }
   expect(await waitUntilApplied(reader, issued, 600_000)).toMatchObject({ code })
+})
+
+test('a wait does not read again while its watch is opening', async () => {
+  vi.useFakeTimers()
+  onTestFinished(() => void vi.useRealTimers())
+  const get = vi.fn(async () => ({ ok: true, value: withId('a', 'False') }))
+  async function watch(onLine: (line: string) => void): Promise<void> {
+    await vi.advanceTimersByTimeAsync(200)
+    onLine(event('a', 'True'))
+  }
+  const issued: Anything = { status: { id: 'a', issuedAt: 'now' } }
+  expect(await waitUntilApplied({ get, watch } as Anything, issued, 600_000)).toMatchObject({ code: 0 })
+  expect(get).toHaveBeenCalledOnce()
 })
 
 test.each([

@@ -32,7 +32,7 @@ import { parseReview, REVIEW_VERSION } from './admission-review.ts'
 /** The body limit of a review. It has room for two objects at etcd's limit of 1.5 MiB, with every character escaped. */
 const MAX_REVIEW_BYTES = 8 * 1024 * 1024
 /**
- * The time limit of a review. It is below the `timeoutSeconds` of the webhooks in `deploy/apiserver/webhooks.yaml`, so
+ * The time limit of a review. It is below the `timeoutSeconds` of the webhooks in `deploy/platform/webhooks/webhooks.yaml`, so
  * that the response can report the cause.
  */
 export const DEADLINE_MS = 8000
