@@ -43,7 +43,7 @@ export async function superuserOf({ asAdmin, isPostgresql }: Kit): Promise<Login
 
 /** A statement that changes something, in a message of either protocol. A SELECT may have such words in its texts. */
 const WRITE =
-  /^.{5,7}(?:SET LOCAL lock_timeout = \d+; )?((?:CREATE|ALTER|GRANT|REVOKE|COMMENT|INSERT|SET LOCAL|DROP) .*)/s
+  /^(?:SET LOCAL lock_timeout = \d+; )?((?:CREATE|ALTER|GRANT|REVOKE|COMMENT|INSERT|SET LOCAL|DROP) .*)/s
 
 /** A proxy that sees the operator's statements. */
 export async function startListener(kit: Kit) {
@@ -55,10 +55,12 @@ export async function startListener(kit: Kit) {
     onWrite: (_sql: string): void => undefined,
   }
   proxy.edit = (data) => {
-    const sql = WRITE.exec(data.toString('latin1'))?.[1]
-    if (sql === undefined) return data
-    listener.onWrite(sql)
-    listener.writes.push(sql)
+    // The header has five bytes. A batch has several statements, which PostgreSQL's protocol ends with a null byte.
+    const statements = data.toString('latin1', 5).split(kit.isPostgresql ? '\0' : ';\n')
+    for (const sql of statements.flatMap((text) => WRITE.exec(text)?.[1] ?? [])) {
+      listener.onWrite(sql)
+      listener.writes.push(sql)
+    }
     return data
   }
   return listener

@@ -176,11 +176,12 @@ function testRenames(kit: Kit): void {
     await user.live()
     user.revoke()
     let renaming: Promise<unknown> | undefined
-    const pool = poolWith(({ tryMutex }) => ({
-      async tryMutex(name) {
+    const pool = poolWith(({ findUsers }) => ({
+      async findUsers(usernames) {
+        const users = await findUsers(usernames)
         renaming ??= kit.asAdmin(rename('renamed_late', 'renamed_late_new'))
         await renaming
-        return tryMutex(name)
+        return users
       },
     }))
     const answer = await kit.open({}, { pool }).converge(OWNER, [user.desired()], [], { searchScope: 'all' })

@@ -114,16 +114,17 @@ function testTakeOver(kit: Kit): void {
   })
 
   test('stops the former holder in the middle of a sweep', async () => {
-    let beforeWrite: (() => Promise<void>) | undefined
+    let afterRead: (() => Promise<void>) | undefined
     const pool = poolWith((connection) => ({
-      async tryMutex(name) {
-        await beforeWrite?.()
-        return connection.tryMutex(name)
+      async findUsers(usernames) {
+        const users = await connection.findUsers(usernames)
+        await afterRead?.()
+        return users
       },
     }))
     const blue = await createSet(kit, { open: () => kit.open({}, { pool }) })
     const login = await blue.mint()
-    beforeWrite = () => setClusters(blue, ['green', 'blue'])
+    afterRead = () => setClusters(blue, ['green', 'blue'])
     blue.storeRevoke('app')
     expect([await check(blue), await login.works()]).toEqual(['OtherCluster', true])
   })

@@ -26,7 +26,7 @@ function fakeDrivers(fields: object): void {
     vi.spyOn(pg.Client.prototype, 'connect').mockResolvedValue(undefined as never),
     vi.spyOn(pg.Client.prototype, 'query').mockImplementation(async (query) => {
       // A pipeline, which looks for the cause of a denial, finds no rows.
-      if (typeof query !== 'string') return Reflect.get(query, 'callback')()
+      if (typeof query !== 'string') return (query as { callback: () => void }).callback()
       const sql = String(query)
       const result = { rows: answer(sql, fields) }
       // The first round trip finds no pooler.

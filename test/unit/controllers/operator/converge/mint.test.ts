@@ -120,7 +120,7 @@ test('where there is no mutex, the Secret is read again after the write', async 
 test('a revoked user that can log in again is locked first', async () => {
   const { server, mint } = open()
   await mint({}, user('joe', REVOKED))
-  expect(server.writes).toEqual(['lock joe', 'removePassword joe', 'writeMarker joe', 'setPassword jane'])
+  expect(server.writes).toEqual(['lock joe', 'setPassword jane', 'removePassword joe', 'writeMarker joe'])
 })
 
 test('a revocation followed by a new password locks the user even if the admin user lacks an unrelated privilege', async () => {
