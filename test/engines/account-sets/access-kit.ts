@@ -42,8 +42,9 @@ export async function superuserOf({ asAdmin, isPostgresql }: Kit): Promise<Login
 }
 
 /** A statement that changes something, in a message of either protocol. A SELECT may have such words in its texts. */
+/** On MySQL, two bytes for the query's attributes can precede the statement. */
 const WRITE =
-  /^(?:SET LOCAL lock_timeout = \d+; )?((?:CREATE|ALTER|GRANT|REVOKE|COMMENT|INSERT|SET LOCAL|DROP) .*)/s
+  /^\W{0,2}(?:SET LOCAL lock_timeout = \d+; )?((?:CREATE|ALTER|GRANT|REVOKE|COMMENT|INSERT|SET LOCAL|DROP) .*)/s
 
 /** A proxy that sees the operator's statements. */
 export async function startListener(kit: Kit) {
