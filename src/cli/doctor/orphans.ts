@@ -67,7 +67,7 @@ function describeOrphan(credential: Account): CheckResult {
   return warning(
     'LoginMissing',
     `credential/${name} in ${namespace}`,
-    `it has a password${minted}, but this cluster has no Login ${credential.login}. Unless that Login is in another cluster, nothing rotates or revokes the password`,
+    `it has a password${minted}, but this cluster has no Login ${credential.login}. Unless that Login is in another cluster, nothing rotates the password`,
     `${adviseOnOrphan(credential)}; not if the Login is in another cluster`,
   )
 }
@@ -77,7 +77,7 @@ function adviseOnOrphan({ view, stored }: StoredCredential): string {
   const revoke = `kubectl revoke -n ${namespace} ${shellWord(name)}`
   // The operator would put the annotation back.
   const { accountSet, deliverTo } = view.spec
-  if (accountSet) return `${revoke} # then remove its entry from spec.accounts of AccountSet ${accountSet}`
+  if (accountSet) return `${revoke} # then remove any entry for it from AccountSet ${accountSet}`
   // The view was made from the Secret alone, so without `deliverTo`, the annotation is on the CredentialTemplate.
   const holder = deliverTo
     ? `secret ${shellWord(stored.secretName)}`

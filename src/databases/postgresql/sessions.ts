@@ -20,12 +20,14 @@ const STARTING = `
   WHERE locktype = 'virtualxid' AND pid IS NOT NULL AND (activity.pid IS NULL OR state = 'starting')`
 
 /**
- * A query for the connections whose user is known. It avoids the column `usename`, for which the server would scan all
- * roles. $1 is a constant, passed as a parameter because the client keeps the plans only of queries with parameters.
+ * A query for the connections that have logged in. It avoids the column `usename`, for which the server would scan all
+ * roles. $1 is a constant, passed as a parameter because the client keeps the plans only of queries with parameters. A
+ * session that is newer than the query may have a role that the query cannot see yet.
  */
-const KNOWN = `
-  SELECT pid AS id, $1::text AS is, rolname AS username
-  FROM pg_stat_activity, LATERAL (SELECT rolname FROM pg_roles WHERE oid = usesysid LIMIT 1) r`
+const LOGGED_IN = `
+  SELECT pid AS id, CASE WHEN rolname IS NULL THEN 'dropped' ELSE $1::text END AS is, rolname AS username
+  FROM pg_stat_activity LEFT JOIN LATERAL (SELECT rolname FROM pg_roles WHERE oid = usesysid LIMIT 1) r ON TRUE
+  WHERE rolname IS NOT NULL OR (usesysid IS NOT NULL AND backend_start < statement_timestamp())`
 
 /** A query for the session that holds a mutex. `isOperator` means that it has logged in as the admin user. */
 const MUTEX_HOLDER = `
@@ -50,7 +52,7 @@ export function sessionCalls(query: Query, canHoldLocks: boolean) {
     async findPeers({ needsOnlyKnown } = {}) {
       // In the other order, a connection that finishes authenticating between the two queries would be in neither.
       const starting = needsOnlyKnown ? [] : query<Peer>(STARTING)
-      return (await settleAll([starting, query<Peer>(KNOWN, ['known'])])).flat()
+      return (await settleAll([starting, query<Peer>(LOGGED_IN, ['known'])])).flat()
     },
     async terminateSessions(ids) {
       await query('SELECT pg_terminate_backend(pid) FROM unnest($1::int[]) pid', [ids])

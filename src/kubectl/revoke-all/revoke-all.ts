@@ -53,12 +53,17 @@ export async function revokeAll(search: Search, connection: Connection, io: Io):
     ? undefined
     : io.whenInterrupted('interrupted. Some passwords may still work: run the command again.')
   const exits =
-    block && 'person' in subject
+    block && 'person' in subject && !isMembersUsername(subject.person, listed.value)
       ? await blockAndRevoke(subject.person, listed.value, connection, context)
       : await revokeSubject(listed.value, context)
   cancelWarning?.()
   return [...codes, ...exits].toSorted((one, other) => one - other)[0] ?? EXIT.done
 }
+
+/** Whether the name is that of a team member's database user. Blocking it would leave the member free to mint. */
+const isMembersUsername = (name: string, listed: readonly Credential[]): boolean =>
+  listed.some(({ spec }) => spec.person !== undefined && spec.user === name) &&
+  !listed.some(({ spec }) => spec.person === name)
 
 /** Blocks the person even if no Credential names them, because they may never have minted. Returns the exit codes. */
 async function blockAndRevoke(

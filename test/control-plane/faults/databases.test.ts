@@ -176,7 +176,8 @@ test('a pg_hba.conf rule that requires GSSAPI fails only its AccountSet', LONG_T
 test('the operator has neither crashed nor logged a password', () => expectCleanExit(operator, secrets))
 
 const commandsFor = ({ name, server }: Site) => [
-  ['rotate-admin', name],
+  // The AccountSets share their server and admin user, each in its own Secret.
+  ['rotate-admin', name, '--force'],
   [
     'import',
     ...[`--engine=${server.endpoint.engine}`, `--admin-secret=${name}`, `--tls-ca-secret=${name}`],

@@ -11,7 +11,7 @@ export function testRevokes(kit: Kit): void {
   testBlockers(kit)
 }
 
-function testSessions({ account, isPostgresql, engine }: Kit): void {
+function testSessions({ account, asAdmin, isPostgresql, engine }: Kit): void {
   const setOwnPassword = (current: string) =>
     ({
       postgresql: "ALTER ROLE SESSION_USER PASSWORD 'own'",
@@ -32,6 +32,21 @@ function testSessions({ account, isPostgresql, engine }: Kit): void {
     await sleeping
     expect([await isAlive(idle), await isAlive(busy), await isAlive(bystander)]).toEqual([false, false, true])
     expect(await user.admits(password)).toBe(false)
+  })
+
+  test.each([
+    ['is missing', false],
+    ['has been created again', true],
+  ])('revoking terminates the session of a dropped user that %s', async (_, isRecreated) => {
+    const [user, other] = [account(), account()]
+    const session = await user.connect(await user.live())
+    const bystander = await other.connect(await other.live())
+    await asAdmin(`DROP USER ${user.sql}`)
+    if (isRecreated) await user.apply()
+    expect(await isAlive(session)).toBe(true)
+    user.revoke()
+    await user.apply()
+    expect([await isAlive(session), await isAlive(bystander)]).toEqual([false, true])
   })
 
   test('a password that a session has set does not work after revoking or minting again', async () => {

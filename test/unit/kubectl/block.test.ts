@@ -49,6 +49,14 @@ async function block(
   return { ...(await revokeAmong(listed, args, { ...hooks, onCluster: respond })), created }
 }
 
+test("does not block the name of a member's database user, and suggests the person", async () => {
+  const jane = mintedBy('jane', 'janes', { team: TEAM, person: 'jane', user: 'jane_analysts_1' })
+  const { code, created, stderr } = await block([team(), jane], ['--person=jane_analysts_1', '--block'])
+  expect({ code, created }).toEqual({ code: 4, created: [] })
+  expect(stderr).toContain('Did you mean jane?')
+  expect(stderr).not.toContain('is blocked')
+})
+
 test('blocks in each namespace that has a team, then revokes, and prints how to lift the block', async () => {
   const { code, live, created, requests, stderr } = await block(items(), [
     ...BLOCK,

@@ -458,7 +458,7 @@ describe('an account whose Login is gone', () => {
     account(cluster).metadata.labels[`delivery.${PREFIX}account-set`] = 'orders'
     expect(await complaints(cluster)).toContainEqual(
       expect.stringContaining(
-        '=> kubectl revoke -n db orders.web-a # then remove its entry from spec.accounts of AccountSet orders;',
+        '=> kubectl revoke -n db orders.web-a # then remove any entry for it from AccountSet orders;',
       ),
     )
   })
