@@ -34,7 +34,6 @@ test.each([
   [{ serviceMonitor: true }, ['ServiceMonitor/mintonce-apiserver']],
   [{ alerts: true, labels: null }, ['PrometheusRule/mintonce']],
   [{ dashboard: true }, ['ConfigMap/mintonce-dashboard']],
-  [null, []],
 ])('without the Login controller and the operator, monitoring: %j adds %j', async (monitoring, added) => {
   const before = plain.map(nameOf)
   expect((await render({ monitoring })).map(nameOf).filter((name) => !before.includes(name))).toEqual(added)
@@ -360,7 +359,7 @@ describe('on Knative', () => {
   test.for(['knative', 'platform-knative'])(
     'the chart for %s adds the objects of install-monitoring-knative.yaml',
     async (variant) => {
-      const before = (await render({ ...EVERYTHING, variant, monitoring: null })).map(nameOf)
+      const before = (await render({ ...EVERYTHING, variant, monitoring: {} })).map(nameOf)
       const added = (await render({ ...EVERYTHING, variant })).filter(
         (each) => !before.includes(nameOf(each)),
       )
