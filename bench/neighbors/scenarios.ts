@@ -54,7 +54,7 @@ async function createFailingNeighbors(site: Site): Promise<void> {
   const neighbors = await createNeighbors(site, FAILING_NEIGHBORS, 'outdated')
   await server.setPassword({ username, password: newPassword() })
   const loginMs = await timed(() =>
-    server.connect(username, password, { port: proxy.port }).catch(() => undefined),
+    server.connect(username, password, { port: proxy.port, usesTls: false }).catch(() => undefined),
   )
   if (loginMs < 0.9 * REJECTION_MS) throw new Error(`${server.title} does not delay a rejection`)
   await server.terminateSessions(username)
