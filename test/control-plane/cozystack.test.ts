@@ -236,6 +236,11 @@ describe('on PostgreSQL', () => {
     const address = `${HOST}:${releases.orders.server.endpoint.port}`
     const file = join(page.folder, 'examples/cozystack/account-sets/postgres.yaml')
     await edit(file, `postgres-orders-rw.${TENANT}.svc.cozy.local`, address)
+    await edit(
+      file,
+      'metadata: { name: orders,',
+      'metadata: { annotations: { credentials.cozystack.io/confirm: address }, name: orders,',
+    )
     await succeed(platform, ['apply', '-f', file])
     await vi.waitFor(
       async () => expect(await runAs(member, '#cozystack-psql')).toMatch(/^maria_analysts_\w+$/m),

@@ -7,7 +7,7 @@ import { readPlan } from '../../src/cli/import/verify/folder.ts'
 import { type PrintedStep, stepsIn } from '../support/pages/import-steps.ts'
 import { timeFor } from '../support/soak.ts'
 import { type Migration, setUpMigrations } from './import-migration.ts'
-import { attempt, follow, pathOf, run, type Shop } from './import-shop.ts'
+import { attempt, editFile, follow, pathOf, run, type Shop } from './import-shop.ts'
 
 vi.setConfig({ testTimeout: timeFor(600_000) })
 
@@ -24,6 +24,10 @@ async function restoreFolder(shop: Shop): Promise<readonly PrintedStep[]> {
       .replace(/--kubeconfig=\S+ --context=\S+/g, shop.cluster.flags)
   await cp(join(SAMPLES, shop.name), pathOf(shop), { recursive: true })
   for await (const file of glob(pathOf(shop, '**/*.*'))) await writeFile(file, await readAdapted(file))
+  // The changelog asks for this edit, because the folder's new users would otherwise inherit TLS.
+  await editFile(shop, 'accountset.yaml', (text) =>
+    text.replace('  server:\n', '$&    clientTLS: { mode: unspecified }\n'),
+  )
   return stepsIn(await readAdapted(join(SAMPLES, `${shop.name}.txt`)))
 }
 

@@ -136,8 +136,13 @@ async function expectNothingMissing(shop: Shop): Promise<void> {
   // This warning stays for as long as `write` can modify an admin's tables, unless it has a remedy at its end.
   const isAboutAdminTables = (warning: string) =>
     /can modify .* handover\.sql that it writes\.$/.test(warning)
+  // The operator leaves this routine open if another user of the server might call it.
+  const isAboutDefiner = (warning: string) =>
+    /can call SECURITY DEFINER .* namely public\.peek\(\)\./.test(warning)
   await vi.waitFor(async () => {
-    const warnings = (await readWarnings(shop)).filter((warning) => !isAboutAdminTables(warning))
+    const warnings = (await readWarnings(shop)).filter(
+      (warning) => !isAboutAdminTables(warning) && !isAboutDefiner(warning),
+    )
     expect(warnings.filter((warning) => !isAboutCatalog(warning))).toEqual([])
     expect(warnings).toHaveLength(shop.family === POSTGRESQL ? 2 : 0)
   }, SOON)

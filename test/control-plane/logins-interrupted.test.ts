@@ -1,5 +1,5 @@
 /**
- * The helper stops after each of its calls in turn: for good, or while a second helper takes over. One scenario always
+ * The Login controller stops after each of its calls in turn: for good, or while a second controller takes over. One scenario always
  * runs here, and the others need `SOAK=1`. `test/unit/controllers/logins/interrupted.test.ts` always runs all of them in memory.
  */
 import { afterAll, beforeAll, expect, test } from 'vitest'
@@ -27,11 +27,11 @@ afterAll(() => place?.stop())
 
 interface Scenario {
   readonly accounts?: readonly string[]
-  /** Makes work for the helper of a running application. Without it, this is the first delivery. */
+  /** Makes work for the controller of a running application. Without it, this is the first delivery. */
   readonly trigger?: (shop: Shop) => Promise<unknown>
   /** The calls after which to stop. The default is all. */
   readonly counts?: (request: Request, hasDelivered: boolean) => boolean
-  /** What the second helper does before the first one goes on. Without it, the first is dead. */
+  /** What the second controller does before the first one goes on. Without it, the first is dead. */
   readonly takeover?: (second: Helper, shop: Shop) => Promise<unknown>
   readonly rotations?: number
 }
@@ -40,7 +40,7 @@ let requests = 0
 const rotate = (shop: Shop) => shop.edit({ rotation: { request: ++requests } })
 const isChange = ({ method, url }: Request) => method !== 'GET' && !/dryRun|\/events|\/status/.test(url)
 
-/** Makes passes until `stopped` resolves, and returns the pass that is then under way. Undefined if the helper finishes first. */
+/** Makes passes until `stopped` resolves, and returns the pass that is then under way. Undefined if the controller finishes first. */
 async function runUntilStopped(shop: Shop, helper: Helper, stopped: Promise<void>) {
   for (let passes = 0; passes < MAX_PASSES; passes += 1) {
     const pass = helper.pass()
@@ -49,12 +49,12 @@ async function runUntilStopped(shop: Shop, helper: Helper, stopped: Promise<void
     if (state.reason === 'Delivered') return undefined
     await moveOn(shop, [state])
   }
-  throw new Error(`the helper in ${shop.namespace} never finishes`)
+  throw new Error(`the controller in ${shop.namespace} never finishes`)
 }
 
 /**
- * Both helpers make their passes at the same time, and the clock skips only between two passes. A skip during a pass
- * would freeze that helper once more: the other one would see its grace period end, and rightly take over again.
+ * Both controllers make their passes at the same time, and the clock skips only between two passes. A skip during a pass
+ * would freeze that controller once more: the other one would see its grace period end, and rightly take over again.
  */
 async function finishTogether(shop: Shop, first: Helper, frozenPass: Promise<State>, second: Helper) {
   const reasons: string[] = []
@@ -64,10 +64,10 @@ async function finishTogether(shop: Shop, first: Helper, frozenPass: Promise<Sta
     reasons.push(states.map(({ reason }) => reason).join(' and '))
     await moveOn(shop, states)
   }
-  throw new Error(`the helpers in ${shop.namespace} never finish:\n${reasons.join('\n')}`)
+  throw new Error(`the controllers in ${shop.namespace} never finish:\n${reasons.join('\n')}`)
 }
 
-/** Returns false if the helper finished with fewer calls. */
+/** Returns false if the controller finished with fewer calls. */
 async function interrupt(shop: Shop, scenario: Scenario, calls: number): Promise<boolean> {
   const { accounts = ['a', 'b'], trigger, counts = () => true, takeover, rotations = 1 } = scenario
   const old = await shop.delivered()
@@ -77,7 +77,7 @@ async function interrupt(shop: Shop, scenario: Scenario, calls: number): Promise
   let mints = 0
   async function checked(call: () => Promise<Response>, request: Request): Promise<Response> {
     const response = await call()
-    if (response.ok && request.url.includes('/mint?')) mints += 1
+    if (response.ok && request.url.endsWith('/mint')) mints += 1
     if (isChange(request) && accounts.length > 1)
       lockedOut.push(...(await shop.lockedOut({ reports: false })))
     return response
