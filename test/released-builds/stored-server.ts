@@ -45,7 +45,8 @@ const MYSQL: Dialect = {
   startLog: "SET GLOBAL log_output = 'TABLE', GLOBAL general_log = 1",
   async readLog({ asAdmin }) {
     const rows = await asAdmin('SELECT CONVERT(argument USING utf8mb4) AS statement FROM mysql.general_log')
-    return rows.map(({ statement }) => String(statement))
+    // MariaDB logs a batch as one entry. A line break within a string is escaped.
+    return rows.flatMap(({ statement }) => String(statement).split(';\n'))
   },
   setsPassword: /IDENTIFIED.*ACCOUNT UNLOCK/s,
   endsPassword: /IDENTIFIED.*ACCOUNT LOCK/s,
