@@ -79,8 +79,11 @@ afterAll(async () => {
 const historyOf = async (name: string) =>
   Object(await place.mintonce.get({ namespace: 'db', name })).value.status.history
 
-async function logIn(connectionString: string): Promise<unknown> {
-  const client = new pg.Client({ connectionString })
+/** The URI tells the client to verify the server, and the dialog offers the CA as a file. */
+async function logIn(uri: string): Promise<unknown> {
+  const caFile = join(place.plane.folder, 'database-ca.crt')
+  await writeFile(caFile, String(postgres.endpoint.tls.ca))
+  const client = new pg.Client({ connectionString: `${uri}&sslrootcert=${caFile}` })
   try {
     await client.connect()
     return (await client.query('SELECT session_user')).rows[0].session_user

@@ -61,7 +61,7 @@ export function blocks({ tenant }: Contract): void {
       const before = await acme.mint(TEAM, { as: 'viewer' })
       await block(acme, 'viewer')
       const after = await acme.mint(TEAM, { as: 'viewer' })
-      expect(codeOf(after)).toEqual([403, 'Forbidden'])
+      expect([after.status, after.body.reason]).toEqual([403, 'Forbidden'])
       expect(after.body).toEqual(before.body)
     })
   })

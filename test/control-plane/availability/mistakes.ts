@@ -109,7 +109,8 @@ export const MISTAKES: readonly Mistake[] = [
   { name: 'a broken image', edit: brokenImage, login: 'WaitingForPods' },
   { name: 'a broken image, with one account', given: oneAccount, hasOneAccount: true, edit: brokenImage, login: 'WaitingForRollout' },
 
-  { name: 'a typo in clientHost', edit: server({ clientHost: WRONG.host }), isRisky: true, login: 'WaitingForPods', outage: /ECONNREFUSED/ },
+  // The wrong host is a loopback address, whose clients would stop inheriting TLS.
+  { name: 'a typo in clientHost', given: server({ clientTLS: { mode: 'require' } }), edit: server({ clientHost: WRONG.host }), isRisky: true, login: 'WaitingForPods', outage: /ECONNREFUSED/ },
   { name: 'a typo in database, with createDatabase', given: server({ createDatabase: true }), edit: wrongDatabase, isRisky: true, login: 'WaitingForPods', outage: /does not exist/ },
   { name: 'a lower access level', edit: entry({ access: 'read' }), isRisky: true, login: 'WaitingForPods', outage: /permission denied/ },
 ]
