@@ -1,6 +1,6 @@
 # If you build this for others, pin the digest that the tag has on that day:
-# docker buildx imagetools inspect node:24-slim
-ARG NODE=node:24-slim
+# docker buildx imagetools inspect node:26-slim
+ARG NODE=node:26-slim
 
 # The bundles are the same for every architecture, so this stage needs no emulation.
 FROM --platform=$BUILDPLATFORM ${NODE} AS build
@@ -21,7 +21,7 @@ FROM --platform=$TARGETPLATFORM ${NODE} AS runtime
 RUN set -e; mkdir -p /runtime/etc /runtime/var/lib/dpkg/status.d; \
     cp -L --parents /usr/local/bin/node $(ldd /usr/local/bin/node | grep -o '/[^ ]*') /etc/os-release /etc/debian_version /runtime; \
     find /usr/local -maxdepth 1 -name LICENSE -exec cp --parents {} /runtime \; ; \
-    for package in libc6 libgcc-s1 libstdc++6; do \
+    for package in libatomic1 libc6 libgcc-s1 libstdc++6; do \
       dpkg-query --status $package > /runtime/var/lib/dpkg/status.d/$package; \
       install -D -m 644 /usr/share/doc/$package/copyright /runtime/usr/share/doc/$package/copyright; \
     done; \

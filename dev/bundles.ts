@@ -22,7 +22,7 @@ const NODE: BuildOptions = {
   ...MINIFIED,
   splitting: true,
   platform: 'node',
-  target: 'node24',
+  target: 'node26',
   // The browser build is smaller, and is not CommonJS.
   alias: { yaml: './node_modules/yaml/browser/index.js' },
   chunkNames: 'chunks/[name]-[hash]',
@@ -140,7 +140,7 @@ async function bundleServer(options: BuildOptions & { metafile: true }): Promise
       ...MINIFIED,
       ...(options.sourcemap && SOURCE_MAPS),
       format: 'cjs',
-      target: 'node24',
+      target: 'node26',
       supported: { 'dynamic-import': false },
     })
     await mkdir(dirname(path), { recursive: true })

@@ -45,7 +45,7 @@ jobs:
       - name: Build the images and their SBOMs
         run: >-
           dev/release/image.sh "$RUNNER_TEMP/image"
-          --build-arg NODE=docker.io/library/node:24-slim
+          --build-arg NODE=docker.io/library/node:26-slim
           --label "org.opencontainers.image.source=https://github.com/$GITHUB_REPOSITORY"
           --label "org.opencontainers.image.revision=$GITHUB_SHA"
 

@@ -44,7 +44,7 @@ jobs:
   audit:
     runs-on: ubuntu-24.04
     timeout-minutes: 10
-    container: docker.io/library/node:24-bookworm
+    container: docker.io/library/node:26-bookworm
     steps:
       - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
         with:
@@ -75,7 +75,7 @@ jobs:
     timeout-minutes: ${{ inputs.soak && 360 || 90 }}
     # The tests install Debian 12's packages, and the test node needs root with its own namespaces and cgroups.
     container:
-      image: docker.io/library/node:24-bookworm
+      image: docker.io/library/node:26-bookworm
       options: --privileged --cgroupns=host --shm-size=8g --init
     env:
       JOB: ${{ matrix.job }}

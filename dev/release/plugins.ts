@@ -46,7 +46,7 @@ export async function writePlugins(out: string, homepage: string): Promise<void>
       version: `v${VERSION}`,
       homepage,
       shortDescription,
-      caveats: 'Needs Node.js 24.9 or newer on the PATH, and mintonce in the cluster.',
+      caveats: 'Needs Node.js 26 or newer on the PATH, and mintonce in the cluster.',
       platforms: [
         { ...unix, bin: `kubectl-${name}.js` },
         { ...windows, bin: `kubectl-${name}.exe` },

@@ -150,7 +150,7 @@ describe('installed globally, on a path with spaces,', () => {
       expect(await ended(spawn(command(name), ['--version'], { env: { PATH, NODE_OPTIONS } }))).toEqual({
         code: 1,
         stdout: '',
-        stderr: `error: ${name} needs Node.js 24.9 or newer; "node" on the PATH is 20.1.0\n`,
+        stderr: `error: ${name} needs Node.js 26 or newer; "node" on the PATH is 20.1.0\n`,
       })
     },
   )

@@ -13,7 +13,7 @@ import { type Running, startProgram } from '../support/processes/program.ts'
 import { cachedFolder } from '../support/tools/cache.ts'
 import { send } from './raw-http.ts'
 
-const OLDEST = `${manifest.engines.node.replace('>=', '')}.0`
+const OLDEST = `${manifest.engines.node.replace('>=', '')}.0.0`
 const PACKAGE = `node-${process.platform === 'darwin' && process.arch === 'arm64' ? 'bin-' : ''}${process.platform}-${process.arch}`
 const H2C = [
   'Connection: Upgrade, HTTP2-Settings',

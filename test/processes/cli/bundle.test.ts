@@ -29,13 +29,13 @@ describe('the bundles that ship', () => {
     '%s fails to start on an unsupported Node version',
     (entry) => {
       const old =
-        '--import=data:text/javascript,Object.defineProperty(process.versions,"node",{value:"20.1.0"})'
+        '--import=data:text/javascript,Object.defineProperty(process.versions,"node",{value:"24.23.0"})'
       expect(
         spawnSync(process.execPath, [old, resolve(folder, entry)], { encoding: 'utf8', timeout: TIMEOUT_MS }),
       ).toMatchObject({
         status: 1,
         stdout: '',
-        stderr: expect.stringContaining('needs Node.js 24.9 or newer'),
+        stderr: expect.stringContaining('needs Node.js 26 or newer'),
       })
     },
   )
@@ -44,12 +44,7 @@ describe('the bundles that ship', () => {
     const started = (program: string, ...args: readonly string[]) =>
       ended(spawn(file(`bin/${program}`), args))
 
-    beforeAll(async () => {
-      await cp(join(ROOT, 'bin'), file('bin'), { recursive: true })
-      // Where npm puts it in a clone.
-      await mkdir(file('node_modules/.bin'), { recursive: true })
-      await symlink(process.execPath, file('node_modules/.bin/node'))
-    })
+    beforeAll(() => cp(join(ROOT, 'bin'), file('bin'), { recursive: true }))
 
     test.each(['mint', 'revoke'])('has kubectl %s and its completion', async (verb) => {
       const { bin, version } = JSON.parse(await readFile(file('package.json'), 'utf8'))

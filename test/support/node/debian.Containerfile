@@ -9,7 +9,7 @@ RUN useradd --system --uid 26 --home /var/lib/postgresql postgres && useradd --s
  && mkdir /etc/postgresql-common && echo 'create_main_cluster = false' > /etc/postgresql-common/createcluster.conf \
  && apt-get update -qq \
  && DEBIAN_FRONTEND=noninteractive apt-get install -qq -y --no-install-recommends -o Dpkg::Options::=--force-unsafe-io \
-      curl nginx postgresql-15 mariadb-server-core mariadb-client-core \
+      curl libatomic1 nginx postgresql-15 mariadb-server-core mariadb-client-core \
  && install -d -o mysql /run/mysqld \
  && ln -s ../lib/node_modules/npm/bin/npm-cli.js /usr/local/bin/npm \
  && rm -rf /var/cache/apt /var/lib/apt/lists /usr/lib/*/libLLVM* /usr/lib/*/libz3* /usr/lib/postgresql/15/lib/llvmjit* /usr/share/locale

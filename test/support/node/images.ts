@@ -17,7 +17,7 @@ export const KNATIVE_PARTS = ['activator', 'autoscaler', 'controller', 'queue', 
 
 /** The test node builds these images itself. They carry their public names, so that any other cluster can pull them instead. */
 export const IMAGES = {
-  node: 'docker.io/library/node:24',
+  node: 'docker.io/library/node:26',
   postgres: 'ghcr.io/cloudnative-pg/postgresql:15-minimal-trixie',
   /** Lacks the public image's entry point, so a pod must bring its own command. */
   plainPostgres: 'docker.io/library/postgres:15',

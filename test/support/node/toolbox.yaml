@@ -21,7 +21,7 @@ spec:
   terminationGracePeriodSeconds: 1
   containers:
     - name: node
-      image: docker.io/library/node:24
+      image: docker.io/library/node:26
       command: [node, /toolbox/serve.ts]
       env: [{ name: NODE_EXTRA_CA_CERTS, value: /var/run/secrets/kubernetes.io/serviceaccount/ca.crt }]
       volumeMounts: [{ name: files, mountPath: /toolbox }]

@@ -1,4 +1,4 @@
-import { cp, mkdir, mkdtemp, rm, symlink } from 'node:fs/promises'
+import { cp, mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { ROOT } from '../root.ts'
@@ -15,9 +15,6 @@ export async function buildPlugins(): Promise<Plugins> {
   const folder = await mkdtemp(join(tmpdir(), 'mintonce-plugins.'))
   await cp(await ownBuild(), join(folder, 'dist'), { recursive: true })
   await cp(join(ROOT, 'bin'), join(folder, 'bin'), { recursive: true })
-  // Where npm puts it in a clone.
-  await mkdir(join(folder, 'node_modules/.bin'), { recursive: true })
-  await symlink(process.execPath, join(folder, 'node_modules/.bin/node'))
   return {
     bin: join(folder, 'bin'),
     remove: () => rm(folder, { recursive: true, force: true, maxRetries: 3 }),

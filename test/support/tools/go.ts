@@ -6,7 +6,7 @@ import { cachedFolder, report } from './cache.ts'
 import { fromCondaForge } from './conda.ts'
 import { installed } from './path.ts'
 
-const NEEDED_MINOR = 26
+const NEEDED_MINOR = 27
 
 /**
  * No inlining, no debug information and a lazy garbage collector: here the time of the first build matters most.
