@@ -1,5 +1,5 @@
 /** Reads and writes certificates as PEM text, without Node's APIs. It checks the encoding, but does not parse X.509. */
-import { fromBase64, toBase64 } from './text.ts'
+import { fromBase64 } from './text.ts'
 
 const BLOCK = /-----BEGIN ([A-Z0-9 ]+)-----([^-]*)-----END \1-----/g
 const BEGIN = '-----BEGIN '
@@ -24,13 +24,13 @@ export const certificatesAmong = (text: string): readonly string[] =>
 
 function derOf(body: string): string | undefined {
   const bytes = fromBase64(body.replace(/\s/g, ''))
-  return bytes?.[0] === DER_SEQUENCE ? toBase64(bytes) : undefined
+  return bytes?.[0] === DER_SEQUENCE ? bytes.toBase64() : undefined
 }
 
 /** Writes certificates as strict PEM (RFC 7468, section 5): lines of 64 characters, ended by LF. */
 export const toPem = (ders: readonly Uint8Array[]): string => ders.map(toBlock).join('')
 
 function toBlock(der: Uint8Array): string {
-  const lines = toBase64(der).match(/.{1,64}/g) ?? []
+  const lines = der.toBase64().match(/.{1,64}/g) ?? []
   return ['-----BEGIN CERTIFICATE-----', ...lines, '-----END CERTIFICATE-----', ''].join('\n')
 }

@@ -36,7 +36,7 @@ export function findChain(certificates: ServerCertificates, ca = ''): readonly X
   const intermediates = sent.filter((certificate) => !isRoot(certificate))
 
   const chain = [own]
-  for (let last = own; !isRoot(last); ) {
+  for (let last = own; !isRoot(last);) {
     const issuer = findIssuer(last, trusted) ?? findIssuer(last, intermediates)
     if (issuer === undefined || chain.length === MAX_CHAIN_LENGTH) return [own]
     chain.push(issuer)

@@ -84,8 +84,10 @@ export function createScans(): (sharedResults: ScanResults) => Scans {
     },
     forget: (name) => void ownResults.delete(name),
     probe<T>(name: string, query: () => Promise<T>) {
-      const entry = sharedResults.get(name) ?? { value: createProbe<T>(), startedAt: performance.now() }
-      sharedResults.set(name, entry)
+      const entry = sharedResults.getOrInsertComputed(name, () => ({
+        value: createProbe<T>(),
+        startedAt: performance.now(),
+      }))
       return (entry.value as Probe<T>)(query)
     },
   })

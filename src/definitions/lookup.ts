@@ -106,9 +106,7 @@ export function indexDefinitions(
   return {
     kinds: [...byKind.keys()].filter((kind) => kind !== undefined),
     rulesFor(kind) {
-      const known = parsed.get(kind) ?? rulesOf(kind, byKind.get(kind) ?? [], webhooks)
-      parsed.set(kind, known)
-      return known
+      return parsed.getOrInsertComputed(kind, () => rulesOf(kind, byKind.get(kind) ?? [], webhooks))
     },
     secretsOf(kind) {
       const [definition, second] = byKind.get(kind) ?? []

@@ -6,7 +6,7 @@ import { readBytes } from '../core/bytes.ts'
 import type { Deps, Fetch } from '../core/deps.ts'
 import { codeOf } from '../core/error-code.ts'
 import { isObject, own, parseJson } from '../core/json.ts'
-import { fromUtf8, toHex } from '../core/text.ts'
+import { fromUtf8 } from '../core/text.ts'
 import { timeLimit, whenAborted } from '../core/time-limit.ts'
 import { USER_AGENT } from '../version.ts'
 import type { Reply, Webhook, WebhookReview, Webhooks } from './webhook.ts'
@@ -105,6 +105,6 @@ function withVersionAndVariant(byte: number, at: number): number {
 
 /** A random UUID (RFC 9562, section 5.4). */
 function uidFrom(bytes: Uint8Array): string {
-  const hex = toHex(Uint8Array.from(bytes, withVersionAndVariant))
+  const hex = Uint8Array.from(bytes, withVersionAndVariant).toHex()
   return hex.replace(/^(.{8})(.{4})(.{4})(.{4})(.{12})$/, '$1-$2-$3-$4-$5')
 }

@@ -3,7 +3,7 @@
 import { sha256 } from '#digests'
 import { remark } from '../core/finding.ts'
 import { read, SECRET_KEY } from '../core/shape.ts'
-import { toHex, utf8 } from '../core/text.ts'
+import { utf8 } from '../core/text.ts'
 import { applied, cannotWork, type Engine, pending } from './engine.ts'
 
 const WHO = "Percona's operator"
@@ -63,7 +63,7 @@ export const percona: Engine = {
           return cannotWork(
             `${WHO} takes the stored hash for the password itself: use the format plaintext, and mint again`,
           )
-        return digest === toHex(sha256(utf8(value))) ? applied(WHO) : pending(WHO)
+        return digest === sha256(utf8(value)).toHex() ? applied(WHO) : pending(WHO)
       }),
 }
 

@@ -1,7 +1,7 @@
 /**
  * The format `caching_sha2_password`. `server-verifier.ts` also uses it to recompute a verifier that MySQL has made.
  */
-import { toHex, utf8 } from '../core/text.ts'
+import { utf8 } from '../core/text.ts'
 import { passwordBytes, saltBytes, saltText } from './crypt64.ts'
 import type { Format } from './format.ts'
 
@@ -39,5 +39,5 @@ export async function literalOf(password: Uint8Array, salt: Uint8Array, rounds =
   // Three hexadecimal digits (`sql/auth/sha2_password.cc`).
   const thousands = (rounds / 1000).toString(16).toUpperCase().padStart(3, '0')
   const bytes = Uint8Array.of(...utf8(`$A$${thousands}$`), ...salt, ...utf8(digest))
-  return `0x${toHex(bytes.buffer).toUpperCase()}`
+  return `0x${bytes.toHex().toUpperCase()}`
 }

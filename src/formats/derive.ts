@@ -3,7 +3,7 @@
  * and converting a release all use it, for built-in formats and webhooks alike.
  */
 import { type Failed, fail, ok, type Result } from '../core/result.ts'
-import { toBase64, utf8 } from '../core/text.ts'
+import { utf8 } from '../core/text.ts'
 import type { DeriveDeps, FormatInput, NamedFormat } from './format.ts'
 
 const MAX_STORED_BYTES = 8 * 1024
@@ -86,7 +86,7 @@ function disguises(password: string): readonly string[] {
   const hex = Array.from(bytes, (byte) => byte.toString(16).padStart(2, '0')).join('')
   return [
     password,
-    toBase64(bytes.subarray(0, bytes.length - (bytes.length % 3))),
+    bytes.subarray(0, bytes.length - (bytes.length % 3)).toBase64(),
     hex,
     hex.toUpperCase(),
   ].filter((each) => each !== '')

@@ -1,5 +1,5 @@
 import { sha1 } from '#digests'
-import { toBase64, utf8 } from '../core/text.ts'
+import { utf8 } from '../core/text.ts'
 import { type Format, noSalt } from './format.ts'
 
 /**
@@ -11,6 +11,6 @@ export const htpasswdSha1: Format = {
   storesPlaintext: false,
   neverInValues: true,
   canonical: /^\{SHA\}[A-Za-z0-9+/]{26}[AEIMQUYcgkosw048]=$/,
-  derive: async ({ password }) => `{SHA}${toBase64(sha1(utf8(password)))}`,
+  derive: async ({ password }) => `{SHA}${sha1(utf8(password)).toBase64()}`,
   readSalt: noSalt,
 }

@@ -1,5 +1,5 @@
 import { sha1 } from '#digests'
-import { toHex, utf8 } from '../core/text.ts'
+import { utf8 } from '../core/text.ts'
 import { type Format, noSalt } from './format.ts'
 
 /**
@@ -15,4 +15,6 @@ export const mysqlNative: Format = {
 }
 
 export const nativeVerifier = (password: string): string =>
-  `*${toHex(sha1(sha1(utf8(password)))).toUpperCase()}`
+  `*${sha1(sha1(utf8(password)))
+    .toHex()
+    .toUpperCase()}`

@@ -1,5 +1,5 @@
 import { sha512 } from '#digests'
-import { fromBase64, toBase64, utf8 } from '../core/text.ts'
+import { fromBase64, utf8 } from '../core/text.ts'
 import type { Format } from './format.ts'
 
 const SALT_BYTES = 4
@@ -15,7 +15,7 @@ export const rabbitmqSha512: Format = {
   async derive({ password }, { randomBytes }) {
     const salt = randomBytes(SALT_BYTES)
     const digest = sha512(Uint8Array.of(...salt, ...utf8(password)))
-    return toBase64(Uint8Array.of(...salt, ...digest))
+    return Uint8Array.of(...salt, ...digest).toBase64()
   },
   readSalt: (stored) => fromBase64(stored)?.slice(0, SALT_BYTES),
 }

@@ -1,6 +1,6 @@
 /** The format `scram-sha-256`. `server-verifier.ts` also uses it to recompute a verifier that PostgreSQL has made. */
 import { hmacSha256, pbkdf2Sha256, sha256 } from '#digests'
-import { fromBase64, toBase64, utf8 } from '../core/text.ts'
+import { fromBase64, utf8 } from '../core/text.ts'
 import { passwordBytes } from './crypt64.ts'
 import type { Format } from './format.ts'
 
@@ -37,7 +37,7 @@ export async function scramVerifier(
   const salted = await pbkdf2Sha256(await preparedBytes(password), salt, iterations)
   const storedKey = sha256(hmacSha256(salted, utf8('Client Key')))
   const serverKey = hmacSha256(salted, utf8('Server Key'))
-  return `SCRAM-SHA-256$${iterations}:${toBase64(salt)}$${toBase64(storedKey)}:${toBase64(serverKey)}`
+  return `SCRAM-SHA-256$${iterations}:${salt.toBase64()}$${storedKey.toBase64()}:${serverKey.toBase64()}`
 }
 
 /** Returns the bytes to hash, after SASLprep. Minted passwords are ASCII, so they never load that module. */

@@ -3,7 +3,7 @@
  * salts and iteration counts that servers choose. The mint service does not load this module.
  */
 import { md5 } from '#digests'
-import { fromBase64, toBase64, toHex, utf8 } from '../core/text.ts'
+import { fromBase64, utf8 } from '../core/text.ts'
 import { literalOf } from './caching-sha2-password.ts'
 import type { FormatInput } from './format.ts'
 import { nativeVerifier } from './mysql-native.ts'
@@ -25,14 +25,14 @@ const checkScram: Check = async (verifier, { password }) => {
   const [, iterations, encodedSalt = ''] = SCRAM.exec(verifier) ?? []
   const salt = fromBase64(encodedSalt)
   if (!iterations || Number(iterations) > MAX_SCRAM_ITERATIONS) return undefined
-  if (!salt || toBase64(salt) !== encodedSalt) return undefined
+  if (!salt || salt.toBase64() !== encodedSalt) return undefined
   // PostgreSQL accepts neither of these as a password.
   if (password === '' || password.includes('\0')) return false
   return (await scramVerifier(password, salt, Number(iterations))) === verifier
 }
 
 const checkMd5: Check = async (verifier, { username, password }) =>
-  /^md5[0-9a-f]{32}$/.test(verifier) ? `md5${toHex(md5(utf8(password + username)))}` === verifier : undefined
+  /^md5[0-9a-f]{32}$/.test(verifier) ? `md5${md5(utf8(password + username)).toHex()}` === verifier : undefined
 
 const checkNative: Check = async (verifier, { password }) =>
   /^\*[0-9A-F]{40}$/i.test(verifier) ? nativeVerifier(password) === verifier.toUpperCase() : undefined

@@ -1,5 +1,5 @@
 import { sha256 as digest } from '#digests'
-import { toHex, utf8 } from '../core/text.ts'
+import { utf8 } from '../core/text.ts'
 import { type Format, noSalt } from './format.ts'
 
 /** ClickHouse's `password_sha256_hex`. Unsalted, so it is safe only for high-entropy passwords. */
@@ -7,6 +7,6 @@ export const sha256: Format = {
   name: 'sha256',
   storesPlaintext: false,
   canonical: /^[0-9a-f]{64}$/,
-  derive: async ({ password }) => toHex(digest(utf8(password))),
+  derive: async ({ password }) => digest(utf8(password)).toHex(),
   readSalt: noSalt,
 }

@@ -1,6 +1,6 @@
 /** Caches and serves the discovery and OpenAPI documents, with an ETag. They do not change while the process runs. */
 import type { Context, Handler, MiddlewareHandler } from 'hono'
-import { toHex, utf8 } from '../core/text.ts'
+import { utf8 } from '../core/text.ts'
 import { json, reject } from './answer.ts'
 import type { Env } from './context.ts'
 import { negotiate } from './media-type.ts'
@@ -24,7 +24,7 @@ export function lazily(build: () => unknown): () => Promise<PublicDocument> {
 
 async function documentOf(body: unknown): Promise<PublicDocument> {
   const digest = await crypto.subtle.digest('SHA-256', utf8(JSON.stringify(body)))
-  return { body, hash: toHex(digest) }
+  return { body, hash: new Uint8Array(digest).toHex() }
 }
 
 /** Sends the document, or 304 if the client has it. By default caches must revalidate, because an upgrade changes it. */

@@ -41,7 +41,7 @@ export async function watchRenewing<T>(
   }
 
   async function* renewed(first: { events: Events<T>; startedAt: number }): Events<T> {
-    for (let round = first; ; ) {
+    for (let round = first; ;) {
       for await (const event of round.events) {
         if (event.type === 'ERROR') return yield event
         resourceVersion = textAt(event.object, 'metadata', 'resourceVersion') ?? resourceVersion

@@ -148,9 +148,7 @@ function openOnce(open: Io['open']): Io['open'] {
   const opened = new Map<string, Promise<Kubectl>>()
   return (flags, needsProxy) => {
     const key = JSON.stringify(flags)
-    const kubectl = opened.get(key) ?? open(flags, needsProxy)
-    opened.set(key, kubectl)
-    return kubectl
+    return opened.getOrInsertComputed(key, () => open(flags, needsProxy))
   }
 }
 

@@ -16,8 +16,10 @@ const maps = new Map<string, SourceMap>()
 export const withSources = (text: string): string =>
   text.replace(PLACE, (place, file: string, line: string, column: string) => {
     try {
-      const map = maps.get(file) ?? new SourceMap(JSON.parse(readFileSync(new URL(`${file}.map`), 'utf8')))
-      maps.set(file, map)
+      const map = maps.getOrInsertComputed(
+        file,
+        () => new SourceMap(JSON.parse(readFileSync(new URL(`${file}.map`), 'utf8'))),
+      )
       const origin = map.findOrigin(Number(line), Number(column))
       if (!('fileName' in origin)) return place
       return `${origin.fileName.replace(/^(\.\.\/)+/, '')}:${origin.lineNumber}:${origin.columnNumber}`

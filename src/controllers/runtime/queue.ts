@@ -63,8 +63,7 @@ export function createQueue(work: (key: string) => Promise<number | undefined>, 
   /** Queues the key. A key that is running now runs again afterwards. */
   function add(key: string, isUrgent = false): void {
     const name = namespaceOf(key)
-    const namespace = namespaces.get(name) ?? createNamespace()
-    namespaces.set(name, namespace)
+    const namespace = namespaces.getOrInsertComputed(name, createNamespace)
     namespace[isUrgent ? 'urgent' : 'waiting'].add(key)
     startNext()
   }

@@ -4,7 +4,7 @@
  */
 import { sha256 } from '#digests'
 import { textAt } from '../../core/json.ts'
-import { decodeData, encodeData, toHex, utf8 } from '../../core/text.ts'
+import { decodeData, encodeData, utf8 } from '../../core/text.ts'
 import type { Format } from '../../formats/format.ts'
 import { formats } from '../../formats/index.ts'
 import type { Secret } from '../../k8s/objects.ts'
@@ -42,7 +42,9 @@ export const isPasswordKey = (key: string): boolean => /^(?!\.$|\.\.|username$)[
 export const valueId = (stored: string): string => shortDigest('stored value', stored)
 
 export const shortDigest = (domain: string, text: string): string =>
-  toHex(sha256(utf8(`mintonce ${domain}\0${text}`)).subarray(0, 8))
+  sha256(utf8(`mintonce ${domain}\0${text}`))
+    .subarray(0, 8)
+    .toHex()
 
 const FORMATS = [...formats.values()]
 

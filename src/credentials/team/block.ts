@@ -4,7 +4,7 @@
  */
 import { sha256 } from '#digests'
 import { filledAt } from '../../core/json.ts'
-import { tidy, toHex, utf8 } from '../../core/text.ts'
+import { tidy, utf8 } from '../../core/text.ts'
 
 /** Marks a block, with the value "true", so that blocks can be listed. */
 export const BLOCK_LABEL = 'credentials.cozystack.io/block'
@@ -28,7 +28,7 @@ export interface Block {
 
 /** The name of the ConfigMap that blocks a person. It is stored, so it must never change. */
 export const nameBlock = (person: string): string =>
-  `mintonce-block-${toHex(sha256(utf8(person)).subarray(0, 8))}`
+  `mintonce-block-${sha256(utf8(person)).subarray(0, 8).toHex()}`
 
 /**
  * Reads the `data` of a block, whatever it contains. `person` is unchanged, so that `nameBlock` can show whether the

@@ -120,7 +120,7 @@ async function* sendListed(
   watch: Watch,
   nextPage: string | undefined,
 ): AsyncGenerator<CredentialEvent, Result<undefined>> {
-  for (let next = nextPage; ; ) {
+  for (let next = nextPage; ;) {
     yield* watch.options.sendsInitialEvents ? sendInitial(watch) : sendMissed(watch)
     watch.tracker.dropOldViews()
     if (next === undefined) break

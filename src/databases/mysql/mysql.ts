@@ -1,5 +1,5 @@
 /** The driver for MySQL 8.0.22 and newer. */
-import { toHex, utf8 } from '../../core/text.ts'
+import { utf8 } from '../../core/text.ts'
 import { cachingSha2Password } from '../../formats/caching-sha2-password.ts'
 import type { Driver } from '../driver.ts'
 import { connectWith } from './connect.ts'
@@ -51,7 +51,7 @@ const DIALECT: Dialect = {
   otherGrants: { table: 'mysql.global_grants', level: "'GLOBAL'", privileges: 'PRIV' },
   plugin: 'caching_sha2_password',
   // MySQL's own system users have this value.
-  noPassword: `0x${toHex(utf8('$A$005$THISISACOMBINATIONOFINVALIDSALTANDPASSWORDTHATMUSTNEVERBRBEUSED'))}`,
+  noPassword: `0x${utf8('$A$005$THISISACOMBINATIONOFINVALIDSALTANDPASSWORDTHATMUSTNEVERBRBEUSED').toHex()}`,
   identified,
   // The grammar allows only one of IDENTIFIED and DISCARD for each mention of a user. With REQUIRE CURRENT, an event or
   // a procedure that an earlier session has left cannot change the password, because it does not know the new one.

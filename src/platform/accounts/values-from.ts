@@ -4,7 +4,7 @@
  * entry is "ours" if it names a Secret `<release>.<account>.account`.
  */
 import { isObject, isSameJson, own, textAt } from '../../core/json.ts'
-import { toHex, utf8 } from '../../core/text.ts'
+import { utf8 } from '../../core/text.ts'
 import type { HelmRelease } from '../../k8s/objects.ts'
 import type { ReleaseWithRules } from './legacy.ts'
 import type { NamedAccount } from './release-accounts.ts'
@@ -100,4 +100,4 @@ export const isAccountSecretOf = (release: string, secretName: string): boolean 
   secretName.startsWith(`${release}.`) && secretName.endsWith('.account')
 
 const sha256Hex = async (text: string): Promise<string> =>
-  toHex(await crypto.subtle.digest('SHA-256', utf8(text)))
+  new Uint8Array(await crypto.subtle.digest('SHA-256', utf8(text))).toHex()

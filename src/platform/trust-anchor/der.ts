@@ -45,7 +45,7 @@ const MAX_DEPTH = 32
 /** The first `MAX_CHILDREN` fields inside a field. */
 export function childrenOf(parent: DerElement | undefined): DerElement[] {
   const children: DerElement[] = []
-  for (let at = 0; parent !== undefined && at < parent.content.length && children.length < MAX_CHILDREN; ) {
+  for (let at = 0; parent !== undefined && at < parent.content.length && children.length < MAX_CHILDREN;) {
     const child = fieldAt(parent.content, at)
     children.push(child)
     at = child.end
@@ -55,7 +55,7 @@ export function childrenOf(parent: DerElement | undefined): DerElement[] {
 
 /** Whether every byte belongs to a field with a one-byte tag and a minimal length (X.690, section 10.1). */
 export function isDer(bytes: Uint8Array, depth = 0): boolean {
-  for (let at = 0; at < bytes.length; ) {
+  for (let at = 0; at < bytes.length;) {
     const { tag = 0, content, end } = fieldAt(bytes, at)
     const isMinimal = content.length < 0x80 ? bytes[at + 1] === content.length : bytes[at + 2] !== 0
     if (end > bytes.length || !isMinimal || (tag & 0x1f) === 0x1f) return false

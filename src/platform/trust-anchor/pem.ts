@@ -2,7 +2,7 @@
  * A strict parser for PEM certificate bundles, used by `certificates.ts` before a CA is published. Much of the file
  * diagnoses invalid input, so that the message can tell an administrator how to fix it.
  */
-import { fromBase64, toBase64 } from '../../core/text.ts'
+import { fromBase64 } from '../../core/text.ts'
 
 /** The DER of each block in order, or a description of the first problem. */
 export type Blocks =
@@ -69,7 +69,7 @@ function indexFrom(lines: readonly string[], from: number, is: (line: string) =>
 function decoded(body: readonly string[]): Uint8Array | undefined {
   const base64 = body.join('').replace(/[ \t\v\f]+/g, '')
   const bytes = base64 === '' ? undefined : fromBase64(base64)
-  return bytes !== undefined && toBase64(bytes) === base64 ? bytes : undefined
+  return bytes !== undefined && bytes.toBase64() === base64 ? bytes : undefined
 }
 
 const TRAILING_TEXT = 'something follows the last certificate: remove it, or move it before the certificates'

@@ -4,14 +4,14 @@
  * `ApplicationDefinitionResources`: the fields in the order of their declaration, without the empty ones.
  */
 import { isObject, own, textAt, textsOf } from '../../core/json.ts'
-import { toHex, utf8 } from '../../core/text.ts'
+import { utf8 } from '../../core/text.ts'
 
 export async function digestSelectors(secrets: unknown): Promise<string> {
   const json = writeObject([
     ['exclude', writeList(own(secrets, 'exclude'), writeSelector)],
     ['include', writeList(own(secrets, 'include'), writeSelector)],
   ])
-  return toHex(await crypto.subtle.digest('SHA-256', utf8(json)))
+  return new Uint8Array(await crypto.subtle.digest('SHA-256', utf8(json))).toHex()
 }
 
 const writeSelector = (selector: unknown): string =>

@@ -40,7 +40,7 @@ export async function startProxy(target: number, localAddress = HOST) {
     const upstream = connect({ host: HOST, port: proxy.target, localAddress, noDelay: true })
     sockets.add(upstream)
     upstream.pipe(client)
-    client.on('data', (data) => {
+    client.on('data', (data: Buffer) => {
       if (silent.has(upstream)) return
       proxy.messages++
       if (proxy.messages >= proxy.cutsFrom) upstream.destroy()

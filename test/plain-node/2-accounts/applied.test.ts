@@ -122,7 +122,7 @@ test('an informer of client-go misses no mint across a rolling update', async ()
   const old = (await kubectl('-n mintonce get pods -o name')).trim().split('\n')
   await kubectl('-n mintonce rollout restart deployment')
   const versions: string[] = []
-  for (let isLast = false; !isLast; ) {
+  for (let isLast = false; !isLast;) {
     isLast = (await kubectl('-n mintonce get --ignore-not-found -o name', ...old)) === ''
     await post({ waitSeconds: 30 })
     versions.push((await get('secret orders.web.account')).metadata.resourceVersion)

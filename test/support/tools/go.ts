@@ -6,7 +6,7 @@ import { cachedFolder, report } from './cache.ts'
 import { fromCondaForge } from './conda.ts'
 import { installed } from './path.ts'
 
-const NEEDED_MINOR = 27
+const NEEDED_MINOR = 26
 
 /**
  * No inlining, no debug information and a lazy garbage collector: here the time of the first build matters most.
@@ -48,7 +48,7 @@ export async function go(
   env: Readonly<Record<string, string>> = {},
 ): Promise<string> {
   const path = (await hasRecentGo()) ? 'go' : join(await fromCondaForge(`go-nocgo=1.${NEEDED_MINOR}`), 'go')
-  // A module may require a newer patch release, and an activated conda environment sets this variable to `local`.
+  // A module may require a newer release, and an activated conda environment sets this variable to `local`.
   return succeed(path, args, { cwd, env: { GOTOOLCHAIN: 'auto', ...env } })
 }
 

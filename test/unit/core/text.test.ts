@@ -7,7 +7,6 @@ import {
   fromUtf8,
   parseDuration,
   parseHttpDate,
-  toBase64,
   toMicroTimestamp,
   toTimestamp,
   utf8,
@@ -55,15 +54,15 @@ test.each([
   ['fooba', 'Zm9vYmE='],
   ['foobar', 'Zm9vYmFy'],
 ])('%j in base64 is %j, and back', (text, base64) => {
-  expect(toBase64(utf8(text))).toBe(base64)
+  expect(utf8(text).toBase64()).toBe(base64)
   expect(encodeData(text)).toBe(base64)
   expect(decodeData(base64)).toBe(text)
 })
 
 test('every byte goes through base64 as Node encodes it', () => {
   const bytes = Uint8Array.from({ length: 256 }, (_, index) => index)
-  expect(toBase64(bytes)).toBe(Buffer.from(bytes).toString('base64'))
-  expect(fromBase64(toBase64(bytes))).toEqual(bytes)
+  expect(bytes.toBase64()).toBe(Buffer.from(bytes).toString('base64'))
+  expect(fromBase64(bytes.toBase64())).toEqual(bytes)
 })
 
 test.each(['%', 'a', 'Zg==Zg==', 'Zm9_'])('%j is not valid base64', (text) => {
@@ -78,7 +77,7 @@ test.each([
   ['a character that breaks off', [0xf0, 0x9f, 0x98]],
 ])('%s is not valid UTF-8', (_, bytes) => {
   expect(fromUtf8(Uint8Array.from(bytes))).toBeUndefined()
-  expect(decodeData(toBase64(Uint8Array.from(bytes)))).toBeUndefined()
+  expect(decodeData(Uint8Array.from(bytes).toBase64())).toBeUndefined()
 })
 
 test('preserves a byte order mark', () => {

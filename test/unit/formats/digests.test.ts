@@ -1,6 +1,6 @@
 import { randomBytes } from 'node:crypto'
 import { describe, expect, test } from 'vitest'
-import { toHex, utf8 } from '../../../src/core/text.ts'
+import { utf8 } from '../../../src/core/text.ts'
 import * as anywhere from '../../../src/formats/digests.ts'
 import * as node from '../../../src/formats/node-digests.ts'
 
@@ -25,17 +25,17 @@ describe.each(ways)('digests %s', (_, { hmacSha256, pbkdf2Sha256, ...digests }) 
       'ddaf35a193617abacc417349ae20413112e6fa4e89a97ea20a9eeee64b55d39a2192992a274fc1a836ba3c23a3feebbd454d4423643ce80e2a9ac94fa54ca49f',
     ],
   ] as const)('%s of abc', (name, hex) => {
-    expect(toHex(digests[name](utf8('abc')))).toBe(hex)
+    expect(digests[name](utf8('abc')).toHex()).toBe(hex)
   })
 
   test('HMAC-SHA-256: RFC 4231, test case 2', () => {
-    expect(toHex(hmacSha256(utf8('Jefe'), utf8('what do ya want for nothing?')))).toBe(
+    expect(hmacSha256(utf8('Jefe'), utf8('what do ya want for nothing?')).toHex()).toBe(
       '5bdcc146bf60754e6a042426089575c75a003f089d2739839dec58b964ec3843',
     )
   })
 
   test('PBKDF2-HMAC-SHA-256: the first 32 bytes of RFC 7914, section 11', async () => {
-    expect(toHex(await pbkdf2Sha256(utf8('passwd'), utf8('salt'), 1))).toBe(
+    expect((await pbkdf2Sha256(utf8('passwd'), utf8('salt'), 1)).toHex()).toBe(
       '55ac046e56e3089fec1691c22544b605f94185216dde0465e68b9d57c20dacbc',
     )
   })
@@ -45,15 +45,15 @@ test('both implementations agree, also on a view into a larger buffer', async ()
   const large = randomBytes(4096)
   for (let length = 0; length <= 300; length += 1) {
     const data = new Uint8Array(large.buffer, large.byteOffset + length, length)
-    const [other, ours] = ways.map(([, digests]) => DIGESTS.map((name) => toHex(digests[name](data))))
+    const [other, ours] = ways.map(([, digests]) => DIGESTS.map((name) => digests[name](data).toHex()))
     expect(ours).toEqual(other)
     const key = new Uint8Array(large.buffer, large.byteOffset + 7, length % 140)
-    expect(toHex(node.hmacSha256(key, data))).toBe(toHex(anywhere.hmacSha256(key, data)))
+    expect(node.hmacSha256(key, data).toHex()).toBe(anywhere.hmacSha256(key, data).toHex())
   }
   for (const length of [0, 1, 32, 64, 65, 200]) {
     const [password, salt] = [new Uint8Array(randomBytes(length)), new Uint8Array(randomBytes(16))]
-    expect(toHex(await node.pbkdf2Sha256(password, salt, 20))).toBe(
-      toHex(await anywhere.pbkdf2Sha256(password, salt, 20)),
+    expect((await node.pbkdf2Sha256(password, salt, 20)).toHex()).toBe(
+      (await anywhere.pbkdf2Sha256(password, salt, 20)).toHex(),
     )
   }
 })

@@ -1,5 +1,5 @@
 /** Formats SQL for users to paste into a client. */
-import { toHex, utf8 } from '../../../core/text.ts'
+import { utf8 } from '../../../core/text.ts'
 import { oneLine } from '../wording.ts'
 
 export const literal = (text: string): string => `'${text.replace(/['\\]/g, '$&$&')}'`
@@ -13,7 +13,7 @@ export function toPrintable(statement: string): string {
   // What a backslash in a string means depends on the session's sql_mode.
   const isPlain = (character: string) => character !== '\\' && oneLine(character) === character
   const pieces = [...statement].map((character) =>
-    isPlain(character) ? character.replace("'", "''") : `', _utf8mb4 X'${toHex(utf8(character))}', '`,
+    isPlain(character) ? character.replace("'", "''") : `', _utf8mb4 X'${utf8(character).toHex()}', '`,
   )
   return `SET @statement = CONCAT('${pieces.join('')}'); PREPARE statement FROM @statement; EXECUTE statement;`
 }

@@ -16,9 +16,7 @@ const byRelease = new WeakMap<Release, Promise<readonly RenderedWorkload[]>>()
 
 /** Returns the workloads of a release without its hooks, which are in the inventory already. */
 export function readRenderedWorkloads(state: State, ref: Release): Promise<readonly RenderedWorkload[]> {
-  const workloads = byRelease.get(ref) ?? render(state, ref)
-  byRelease.set(ref, workloads)
-  return workloads
+  return byRelease.getOrInsertComputed(ref, () => render(state, ref))
 }
 
 async function render({ reader, inventory }: State, ref: Release): Promise<readonly RenderedWorkload[]> {

@@ -50,8 +50,9 @@ export function createReplicas(pool: Pool, endpoint: Endpoint, resolve: Resolve)
   const servers = new Map<string, ReturnType<typeof createServer>>()
 
   async function reach(host: HostAndPort, sweep: Lease): Promise<Replica> {
-    const server = servers.get(nameOf(host)) ?? createServer(host, joinPool(pool, endpoint, host))
-    servers.set(nameOf(host), server)
+    const server = servers.getOrInsertComputed(nameOf(host), () =>
+      createServer(host, joinPool(pool, endpoint, host)),
+    )
     return server.reach(sweep)
   }
 

@@ -66,8 +66,7 @@ export function createReread(cluster: OperatorCluster, set: Name, group: Group):
   }
 
   const reread: Reread = (credential) => {
-    const answer = waiting.get(credential) ?? Promise.withResolvers()
-    waiting.set(credential, answer)
+    const answer = waiting.getOrInsertComputed(credential, () => Promise.withResolvers())
     // The delay lets the users of a batch gather.
     queueMicrotask(sendNext)
     return answer.promise

@@ -23,8 +23,7 @@ export function shortenRepeatedWarnings<T extends Row>(rows: readonly T[]): read
 
   const firstRows = new Map<string, string>()
   function shorten(warning: string, credential: string): string {
-    const first = firstRows.get(warning) ?? credential
-    firstRows.set(warning, first)
+    const first = firstRows.getOrInsert(warning, credential)
     return first === credential
       ? warning
       : fitMessage(warning, SHORTENED_BYTES, `… See the warnings of ${first}.`)

@@ -91,7 +91,7 @@ async function play(place: SyncPlace, seed: number): Promise<number> {
   const guests = ({ data }: Anything) => atob(data?.users ?? '').match(/^guest:.*/gm)
   let comebacks = 0
 
-  for (let writes = 0; writes < WRITES; ) {
+  for (let writes = 0; writes < WRITES;) {
     const step = writes === 0 ? 'mint' : pick(random, ['mint', 'revoke', 'edit', 'edit', 'edit'])
     const [before] = versions
     const answer =

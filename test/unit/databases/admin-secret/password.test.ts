@@ -63,7 +63,7 @@ function makeSecret(random: Random, engine: Engine, password: string, port: numb
 /** Reads the user's name from a client's first message, and quotes it in the refusal, as the real servers do. */
 const REJECTIONS: Readonly<Record<Engine, (socket: Socket) => void>> = {
   postgresql(socket) {
-    socket.once('data', (startup) => {
+    socket.once('data', (startup: Buffer) => {
       const [, user] = startup.subarray(8).toString().split('\0')
       const fields = Buffer.from(`SFATAL\0C28P01\0Mpassword authentication failed for user "${user}"\0\0`)
       const head = Buffer.from('E....')
@@ -77,7 +77,7 @@ const REJECTIONS: Readonly<Record<Engine, (socket: Socket) => void>> = {
     const capabilities = '\xff\xf7\x2d\x02\0\x08\0\x15'
     const greeting = `\n8.4.0\0\x01\0\0\0abcdefgh\0${capabilities}${'\0'.repeat(10)}ijklmnopqrst\0mysql_native_password\0`
     send(0, Buffer.from(greeting, 'latin1'))
-    socket.once('data', (answer) => {
+    socket.once('data', (answer: Buffer) => {
       const [user] = answer.subarray(36).toString().split('\0')
       send(
         2,

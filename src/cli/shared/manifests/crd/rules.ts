@@ -35,9 +35,7 @@ const env = celEnv({ funcs: [...strings, ...OPTIONAL_FIELDS] })
 const programs = new Map<string, ReturnType<typeof plan>>()
 
 function compile(source: string): ReturnType<typeof plan> {
-  const program = programs.get(source) ?? plan(env, parse(rewriteOptionalFields(source)))
-  programs.set(source, program)
-  return program
+  return programs.getOrInsertComputed(source, () => plan(env, parse(rewriteOptionalFields(source))))
 }
 
 /**

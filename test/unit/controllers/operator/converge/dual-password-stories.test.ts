@@ -60,7 +60,7 @@ function createStory(isAdopted: boolean) {
 
   /** True if the operator has finished within so many statements. */
   function operate(statements: number): boolean {
-    for (let left = statements; ; ) {
+    for (let left = statements; ;) {
       const { steps } = plan({
         server: { engine: 'mariadb' },
         owner,
