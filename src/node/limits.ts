@@ -136,10 +136,9 @@ export interface Connections {
   readonly setBusy: (socket: Socket, isBusy: boolean) => void
   /** Whether connections are queueing, so that others should close after their response. */
   readonly isCrowded: () => boolean
-  /**
-   * Closes the connections without a request, including queued ones. Node's `closeIdleConnections` skips connections
-   * that have never sent one.
-   */
+  /** Closes the connections that have had a request, and have none in progress. */
+  readonly closeUsed: () => void
+  /** Closes all connections without a request in progress, including new and queued ones. */
   readonly closeQuiet: () => void
   readonly headerLimitsOf: (socket: Socket) => HeaderLimits
 }
@@ -150,7 +149,10 @@ export interface Connections {
  */
 export function limitConnections(server: Server, most: number): Connections {
   /** The admitted connections without a request in progress, by peer, oldest first. */
-  const quiet = new Map<string, { readonly socket: Socket; readonly since: number }>()
+  const quiet = new Map<
+    string,
+    { readonly socket: Socket; readonly since: number; readonly isNew: boolean }
+  >()
   const queue: Socket[] = []
   const limits = new WeakMap<Socket, HeaderLimits>()
   // Node's own listener starts to read, and for HTTPS the handshake.
@@ -159,9 +161,12 @@ export function limitConnections(server: Server, most: number): Connections {
   let open = 0
   let timer: NodeJS.Timeout | undefined
 
+  function setQuiet(socket: Socket, isNew: boolean): void {
+    if (!socket.destroyed) quiet.set(peerOf(socket), { socket, since: performance.now(), isNew })
+  }
   function setBusy(socket: Socket, isBusy: boolean): void {
     if (isBusy) quiet.delete(peerOf(socket))
-    else if (!socket.destroyed) quiet.set(peerOf(socket), { socket, since: performance.now() })
+    else setQuiet(socket, false)
   }
   function admit(): void {
     const socket = open < most ? queue.pop() : undefined
@@ -173,7 +178,7 @@ export function limitConnections(server: Server, most: number): Connections {
       quiet.delete(peer)
       admit()
     })
-    setBusy(socket, false)
+    setQuiet(socket, true)
     limitHeaders(socket)
     // Otherwise the TLS socket on top of this one would start paused too.
     pauseNew(false)
@@ -205,6 +210,9 @@ export function limitConnections(server: Server, most: number): Connections {
   return {
     setBusy,
     isCrowded: () => queue.length > 0,
+    closeUsed() {
+      for (const { socket, isNew } of quiet.values()) if (!isNew) socket.destroy()
+    },
     closeQuiet() {
       for (const socket of queue.splice(0)) socket.destroy()
       for (const { socket } of quiet.values()) socket.destroy()

@@ -5,7 +5,7 @@
  */
 import { setMaxListeners } from 'node:events'
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http'
-import type { AddressInfo, Socket } from 'node:net'
+import { type AddressInfo, type Socket, Server as TcpServer } from 'node:net'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { getRequestListener, type HttpBindings, RequestError } from '@hono/node-server'
 import { RESPONSE_ALREADY_SENT } from '@hono/node-server/utils/response'
@@ -88,7 +88,8 @@ export async function serve(options: ServeOptions): Promise<Serving> {
   const unanswered = new Set<ServerResponse>()
   const later = createLater(unanswered)
   const server = tls === undefined ? createServer(SETTINGS) : tls.createServer(SETTINGS)
-  const { setBusy, isCrowded, closeQuiet, headerLimitsOf } = limitConnections(server, limits.connections)
+  const connections = limitConnections(server, limits.connections)
+  const { setBusy, isCrowded, headerLimitsOf } = connections
   const stopping = new AbortController()
   setMaxListeners(0, stopping.signal)
   const listener = createListener({ ...options, stopping: stopping.signal }, limits, headerLimitsOf, later)
@@ -136,7 +137,7 @@ export async function serve(options: ServeOptions): Promise<Serving> {
   return {
     address,
     port,
-    stop: () => stop({ server, unanswered, closeQuiet, stopping, later }, options),
+    stop: () => stop({ server, unanswered, connections, stopping, later }, options),
   }
 }
 
@@ -248,13 +249,13 @@ interface Running {
   readonly server: Server
   readonly stopping: AbortController
   readonly unanswered: ReadonlySet<ServerResponse>
-  readonly closeQuiet: () => void
+  readonly connections: Connections
   readonly later: ReturnType<typeof createLater>
 }
 
 /** Keeps serving for `drainMs`, then ends watches and waits, closes the port, and waits for the remaining work. */
 async function stop(
-  { server, unanswered, closeQuiet, stopping, later }: Running,
+  { server, unanswered, connections, stopping, later }: Running,
   { drainMs, log }: ServeOptions,
 ): Promise<void> {
   log('info', 'draining', { drainMs })
@@ -270,12 +271,13 @@ async function stop(
   // A streamed response may never end by itself, unless it belongs to work that the process waits for, as a list does.
   for (const outgoing of unanswered) if (outgoing.chunkedEncoding && !later.hasWork(outgoing)) outgoing.end()
   await flushed(unanswered)
-  const closed = new Promise((resolve) => server.close(resolve))
-  server.closeIdleConnections()
-  // A connection that is still uploading becomes idle later.
-  for (const outgoing of unanswered) outgoing.once('close', () => server.closeIdleConnections())
+  // The HTTP server's own `close` would also cut off new connections, whose first request may be on its way.
+  const closed = new Promise((resolve) => TcpServer.prototype.close.call(server, resolve))
+  connections.closeUsed()
   await Promise.race([closed, sleep(UNUSED_MS, undefined, { ref: false })])
-  closeQuiet()
+  connections.closeQuiet()
+  // The remaining connections become idle when their responses end.
+  for (const outgoing of unanswered) outgoing.once('close', () => server.closeIdleConnections())
   await closed
   await Promise.allSettled(later.pending)
 }
