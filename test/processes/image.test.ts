@@ -23,10 +23,12 @@ test('.dockerignore allows only the files that the Dockerfile copies', async () 
 })
 
 test("the image's flags start V8 with 8 MiB for new objects", async () => {
+  // V8 commits the pages on first use, and each page has a header.
   const script = `const { getHeapSpaceStatistics } = require('node:v8')
-    console.log(getHeapSpaceStatistics().find(({ space_name }) => space_name === 'new_space').space_size)`
+    const space = getHeapSpaceStatistics().find(({ space_name }) => space_name === 'new_space')
+    console.log(Math.ceil((space.space_used_size + space.space_available_size) / 2 ** 20))`
   const { stdout } = await ended(spawn(process.execPath, [...(await imageFlags()), '-e', script]))
-  expect(stdout).toBe(`${8 * 1024 * 1024}\n`)
+  expect(stdout).toBe('8\n')
 })
 
 test('an unknown bundle name is rejected', async () => {

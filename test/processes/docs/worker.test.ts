@@ -42,7 +42,8 @@ describe('commands', () => {
     onTestFinished(plugins.remove)
     // Only the tools that the block and the launcher run, so that there is no kubectl.
     const tools = await temporaryFolder()
-    for (const name of ['printenv', 'readlink']) await symlink(installed(name) ?? name, join(tools, name))
+    for (const name of ['node', 'printenv', 'readlink'])
+      await symlink(installed(name) ?? name, join(tools, name))
     const script = codeOf('#worker-plugin').replace('9000', String(port))
     const options = { cwd: dirname(plugins.bin), env: { PATH: tools, HOME: tools } }
     const { code, stdout, stderr } = await ended(spawn('/bin/sh', ['-ec', script], options))
