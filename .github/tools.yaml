@@ -6,5 +6,6 @@ dependencies:
   - go-nocgo=1.26
   - kubernetes-client=1.34.3
   - kubernetes-helm=4.2.0
-  - nodejs=24
+  - nodejs=26
+  - python=3.15
   - syft=1.44.0

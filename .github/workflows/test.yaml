@@ -106,7 +106,7 @@ jobs:
           environment-file: .github/tools.yaml
           # The tests look for it on the PATH.
           micromamba-binary-path: /usr/local/bin/micromamba
-      - run: apt-get update && apt-get install --yes --no-install-recommends jq python3-venv
+      - run: apt-get update && apt-get install --yes --no-install-recommends jq
       # The checkout belongs to the runner's user, and the container runs as root.
       - run: git config --system --add safe.directory '*'
       - run: npm ci

@@ -2,12 +2,11 @@
 
 import argparse
 import json
-import logging
 import os
 import re
 import sys
 from dataclasses import asdict, dataclass
-from typing import NoReturn, Optional
+from typing import NoReturn
 
 import urllib3
 import yaml
@@ -18,9 +17,6 @@ TIMEOUT_SECONDS = 65
 
 NAME = re.compile(r"[a-z0-9]([-a-z0-9.]*[a-z0-9])?")
 
-# At the DEBUG level, the package logs response bodies, which contain passwords.
-logging.getLogger("kubernetes.client.rest").setLevel(logging.INFO)
-
 
 @dataclass(frozen=True)
 class Issued:
@@ -28,7 +24,7 @@ class Issued:
 
     username: str
     issuedAt: str
-    password: Optional[str] = None
+    password: str | None = None
 
 
 class Refused(Exception):
@@ -43,7 +39,7 @@ class Unknown(Exception):
     """A password may have been stored but was not received. Mint again to replace it."""
 
 
-def connect(kubeconfig: Optional[str] = None) -> client.ApiClient:
+def connect(kubeconfig: str | None = None) -> client.ApiClient:
     """Returns a client for kube-apiserver, which forwards requests to the mint service."""
     configuration = client.Configuration()
     # If the specified kubeconfig cannot be read, do not fall back to the ServiceAccount of the pod.
@@ -71,19 +67,19 @@ def issue(api: client.ApiClient, group: str, namespace: str, name: str, verb: st
             raise NotSent(f"{segment!r} is not a valid name")
     try:
         # CustomObjectsApi supports only the status and scale subresources.
-        answer = api.call_api(
-            f"/apis/{group}/v1alpha1/namespaces/{{namespace}}/credentials/{{name}}/{verb}",
+        request = api.param_serialize(
             "POST",
+            f"/apis/{group}/v1alpha1/namespaces/{{namespace}}/credentials/{{name}}/{verb}",
             path_params={"namespace": namespace, "name": name},
             header_params={"Accept": "application/json", "Content-Type": "application/json"},
             body={"kind": "CredentialRequest"},
             auth_settings=["BearerToken"],
-            response_type=None,
-            _preload_content=False,
-            _return_http_data_only=True,
-            _request_timeout=TIMEOUT_SECONDS,
         )
-        status = json.loads(answer.data)["status"]
+        response = api.call_api(*request, _request_timeout=TIMEOUT_SECONDS)
+        body = response.read()
+        if not 200 <= response.status < 300:
+            raise client.ApiException(http_resp=response)
+        status = json.loads(body)["status"]
         return Issued(status["username"], status["issuedAt"], status.get("password"))
     except client.ApiException as error:
         raise explain(error) from None

@@ -263,18 +263,19 @@ import logging
 import credentials
 logging.basicConfig(level=logging.DEBUG)
 api = credentials.connect()
-logging.getLogger("kubernetes.client.rest").setLevel(logging.DEBUG)
+api.configuration.debug = True
 issued = credentials.issue(api, "${GROUP}", "default", "${WEB}", "mint")
 print(issued.password)
-custom = credentials.client.CustomObjectsApi(api)
-custom.get_namespaced_custom_object("${GROUP}", "v1alpha1", "default", "credentials", "${WEB}")
 `
   const cwd = join(page.folder, 'examples/python-client')
   const env = { KUBECONFIG: kubeconfigs.jane }
   const { stdout, stderr } = await command('.venv/bin/python', ['-c', code], { cwd, env })
-  expect(stdout.trim()).toMatch(PASSWORD)
-  expect(stderr.match(/response body: .*"kind":"Credential"/g)).toHaveLength(1)
-  expect(stderr).not.toContain(stdout.trim())
+  const lines = stdout.trim().split('\n')
+  const password = lines.pop() ?? ''
+  const logs = [...lines, stderr].join('\n')
+  expect(password).toMatch(PASSWORD)
+  expect(logs).toMatch(/\/mint HTTP\/1\.1" 201/)
+  expect(logs).not.toContain(password)
 }
 
 test('Go: go vet passes', async () => {

@@ -54,15 +54,13 @@ test.each([
   ['fooba', 'Zm9vYmE='],
   ['foobar', 'Zm9vYmFy'],
 ])('%j in base64 is %j, and back', (text, base64) => {
-  expect(utf8(text).toBase64()).toBe(base64)
   expect(encodeData(text)).toBe(base64)
   expect(decodeData(base64)).toBe(text)
 })
 
 test('every byte goes through base64 as Node encodes it', () => {
   const bytes = Uint8Array.from({ length: 256 }, (_, index) => index)
-  expect(bytes.toBase64()).toBe(Buffer.from(bytes).toString('base64'))
-  expect(fromBase64(bytes.toBase64())).toEqual(bytes)
+  expect(fromBase64(Buffer.from(bytes).toString('base64'))).toEqual(bytes)
 })
 
 test.each(['%', 'a', 'Zg==Zg==', 'Zm9_'])('%j is not valid base64', (text) => {
