@@ -66,7 +66,8 @@ const lazyBuiltins: Plugin = {
       const exports = Object.keys(process.getBuiltinModule(path) ?? {}).map(
         (name) => `export const ${name} = /* @__PURE__ */ Reflect.get(builtin, '${name}')`,
       )
-      return { contents: [`const builtin = process.getBuiltinModule('${path}')`, ...exports].join('\n') }
+      const load = `const builtin = process.getBuiltinModule('${path}')`
+      return { contents: [load, 'export default builtin', ...exports].join('\n') }
     })
   },
 }
