@@ -36,7 +36,7 @@ export type DesiredPassword =
       readonly is: 'revoked'
       readonly id: string
       readonly revocation?: Revocation | undefined
-      /** The Secret does not record this revocation, because an end date has caused it. See `end-date.ts`. */
+      /** The Secret does not record this revocation, because an end date has caused it, or the Secret was lost. See `end-date.ts`. */
       readonly isExpired?: true
     }
   | {

@@ -121,6 +121,8 @@ async function openSite(server: DatabaseServer) {
     addressOf,
     adopted: await hold(adopted),
     mint,
+    deleteSecret: (name: string) =>
+      place.admin.remove(`/api/v1/namespaces/${engine}/secrets/orders.${name}.account`),
     readStatus,
     becomesReady: () =>
       becomes(async () => (await readStatus()).conditions?.[0], expect.objectContaining({ status: 'True' })),
@@ -273,4 +275,36 @@ describe.concurrent.each([
       expect([await staff.access(), (await site.readStatus()).repairs]).toEqual([IN, undefined])
     },
   )
+
+  step('a password whose Secret was deleted still ends at its expiry time, each time', async () => {
+    await applyEndDate(undefined)
+    const restart = async () => {
+      await operator.stop()
+      operator = await startOperator(engine)
+    }
+    const names = ['contractor', 'pair-a']
+    for (let round = 0; round < 2; round++) {
+      holders = await Promise.all(
+        names.map((name) => site.mint(name, { expirationSeconds: NOTICE_MS / 1000 })),
+      )
+      await Promise.all([...names, 'staff'].map(site.deleteSecret))
+      await becomes(
+        async () => (await showAll()).map(({ status }) => status.password.setElsewhere),
+        all(true),
+      )
+      expect(await checkAll()).toEqual(all(IN))
+
+      await sleep(NOTICE_MS + 1000)
+      // Instead of waiting for a resync.
+      await restart()
+      await becomes(checkAll, all(OUT))
+      await becomes(
+        async () => (await showAll()).map(({ status }) => status.password.setElsewhere),
+        all(undefined),
+      )
+      await site.becomesReady()
+      expect([await staff.access(), (await site.readStatus()).repairs]).toEqual([IN, undefined])
+    }
+    expect(await (await site.mint('pair-a')).access()).toEqual(IN)
+  })
 })

@@ -8,7 +8,7 @@ import type { Change } from '../../../databases/change.ts'
 import type { DualAccount } from '../../../databases/desired-user.ts'
 import { type FoundUser, UNRETAINABLE } from '../../../databases/found-user.ts'
 import { SERVERS } from '../../../databases/index.ts'
-import type { OwnershipMarker } from '../../../databases/ownership-marker.ts'
+import { type OwnershipMarker, passwordIdsOf } from '../../../databases/ownership-marker.ts'
 import type { AccountResult } from '../../../databases/results.ts'
 import type { Finish, Plan, PlanInput, UserStep } from './plan-types.ts'
 import { withRetired } from './retired-passwords.ts'
@@ -161,7 +161,7 @@ export function planDualPasswords(user: DualUser): Plan {
     ]),
   )
 
-  const expiresAt = findLastExpiry(accounts, desired)
+  const expiresAt = findLastExpiry(user, desired)
   const next = { ...withPasswords(marker, [...held, ...added]), revokeIds: revokeIdsOf(accounts), expiresAt }
   const removed = held.filter((password) => !kept.includes(password)).map(({ verifier }) => valueId(verifier))
   const change = findChange(user, desired, withRetired(next, removed))
@@ -176,14 +176,18 @@ export function planDualPasswords(user: DualUser): Plan {
   return { steps: change ? [change] : [...markerStep, ...lifetimeStep], accounts: results }
 }
 
-/** When the last of these passwords expires. Undefined if one of them has no expiry time. */
+/**
+ * When the last of these passwords expires. Undefined if one of them has no expiry time. For one that no Secret has, the
+ * time in the marker applies.
+ */
 function findLastExpiry(
-  accounts: readonly DualAccount[],
+  { accounts, marker }: DualUser,
   passwords: readonly OwnedPassword[],
 ): string | undefined {
   const times = passwords.map(({ verifier }) => {
     const password = accounts.find((account) => verifierOf(account) === verifier)?.password
-    return password?.is === 'live' ? password.expiresAt : undefined
+    if (password?.is === 'live') return password.expiresAt
+    return passwordIdsOf(marker).includes(valueId(verifier)) ? marker.expiresAt : undefined
   })
   return times.includes(undefined) ? undefined : times.sort().at(-1)
 }

@@ -1,10 +1,10 @@
 /**
- * Keeps the end date in the ownership marker, so that moving or removing it never revives a password. The date in the spec
- * is applied before the sweep, by `reconcile/end-dates.ts`.
+ * Enforces the end date and the expiry time in the ownership marker, so that neither a changed date nor a deleted Secret
+ * keeps a password alive. The date in the spec is applied before the sweep, by `reconcile/end-dates.ts`.
  */
 import { parseTimestamp } from '../../../core/text.ts'
 import { earlierOf, hasPassed } from '../../../credentials/secret/expiry-time.ts'
-import type { DesiredPassword, DesiredUser } from '../../../databases/desired-user.ts'
+import { type DesiredPassword, type DesiredUser, passwordsOf } from '../../../databases/desired-user.ts'
 import { endIdOf, mapUnrevoked, toExpired, type Unrevoked } from '../../../databases/end-date.ts'
 import type { FoundUser } from '../../../databases/found-user.ts'
 import { type OwnershipMarker, passwordIdsOf } from '../../../databases/ownership-marker.ts'
@@ -37,6 +37,27 @@ export function withoutEndedPasswords(
   }
   return mapUnrevoked(desired, (password, credential) =>
     hasEnded(password) ? toExpired(password, credential, missedDate) : password,
+  )
+}
+
+/**
+ * Revokes a password whose Secret was deleted, at the expiry time in the marker. The mint service no longer knows of it.
+ * `withoutEndedPasswords` continues this revocation if it is interrupted.
+ */
+export function withoutOverduePasswords(
+  desired: DesiredUser,
+  marker: OwnershipMarker | undefined,
+  now: number,
+): DesiredUser {
+  if (marker === undefined || !hasPassed(marker.expiresAt, now)) return desired
+  if (!passwordsOf(desired).some(({ is }) => is === 'notIssued')) return desired
+  const isOnServer = (credential: string | undefined): boolean =>
+    marker.passwordId !== undefined || (marker.passwords ?? []).some((each) => each.credential === credential)
+  // The Secret does not change at that time. With `appliedVersion`, the revocation would count as a repair.
+  return mapUnrevoked({ ...desired, appliedVersion: undefined }, (password, credential) =>
+    password.is === 'notIssued' && isOnServer(credential)
+      ? toExpired(password, credential, marker.expiresAt)
+      : password,
   )
 }
 
