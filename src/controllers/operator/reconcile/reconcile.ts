@@ -6,7 +6,7 @@
 
 import type { Repair } from '../../../databases/database.ts'
 import type { Converged } from '../../../databases/results.ts'
-import { describeError, isConflict } from '../../../k8s/client/call-error.ts'
+import { isConflict } from '../../../k8s/client/call-error.ts'
 import type { AccountSet, Removals, TeamStatus, UserStatus } from '../../../k8s/crds/account-set.ts'
 import { prepareConvergeRequest, type ServerMemory, type Work } from './converge-options.ts'
 import type { DatabaseCache } from './database-cache.ts'
@@ -23,33 +23,17 @@ import { type FailedNotes, noteLogins } from './login-notes.ts'
 import type { Item } from './match.ts'
 import { describeKeptAddress, findMovingAccounts, moveAccounts, rejectWrongServer } from './moves.ts'
 import { type Observed, observe, type Watched } from './observe.ts'
-import {
-  followOrphans,
-  hasNewlyDue,
-  isOrphan,
-  markOrphans,
-  type Orphans,
-  withoutUnawaitedSessions,
-} from './orphans.ts'
+import { followOrphans, hasNewlyDue, markOrphans, type Orphans, withoutUnawaitedSessions } from './orphans.ts'
 import { type LastFull, nextLastFull, selectAccounts } from './partial.ts'
-import { finishRemoval, rememberLocked } from './removal.ts'
+import { findProblem, findReportable, reportFailure } from './problems.ts'
+import { finishAccounts, rememberLocked } from './removal.ts'
 import { nextRemovals } from './removed-users.ts'
 import { listRepairs, openRepairLog, type RepairLog, recordRepairs } from './repair-log.ts'
 import { mergeWrites, reportRepairs } from './repairs.ts'
 import { report } from './report.ts'
 import { writeSecrets } from './secrets.ts'
 import type { OperatorServices } from './services.ts'
-import {
-  type Answer,
-  type Found,
-  type KeptAddress,
-  nextStatus,
-  type Problem,
-  type Row,
-  rowsOf,
-  statusOfRejected,
-  statusOfServed,
-} from './status.ts'
+import { type Answer, type Found, type KeptAddress, nextStatus, rowsOf, statusOfServed } from './status.ts'
 import { type ConvergeOutcome, convergeAndLockStrays } from './strays.ts'
 import { createScheduler, type Scheduler } from './teams/scheduler.ts'
 import { withLostMembers } from './teams/status.ts'
@@ -84,12 +68,6 @@ export interface Outcome {
   readonly resyncDelay?: number | undefined
 }
 
-/**
- * How many retries pass before the status reports a conflicting write to a Secret, or an error that aborts the
- * reconciliation.
- */
-const QUIET_RETRIES = 5
-
 /** Runs one reconciliation. Never rejects: an error is reported, and increments `memory.retries`. */
 export async function reconcileAccountSet(
   services: OperatorServices,
@@ -104,7 +82,7 @@ export async function reconcileAccountSet(
     memory.lastFull = undefined
     // The operator may have missed a Login or a session. A conflict only means that it has read an older object.
     if (!isConflict(error)) memory.orphans = undefined
-    return { set: await reportFailure(services, watched.set, memory, error), overlap: '' }
+    return { set: await reportFailure(services, watched.set, memory.retries, error), overlap: '' }
   }
 }
 
@@ -258,7 +236,7 @@ async function reportResults(context: Context, previous: AfterRemovals): Promise
   const { set, answer, failures, searched, served, statuses } = previous
   const found = { ...collectFindings(previous, services.now()), ...observed.tlsStatus }
   const rows = rowsOf(found)
-  const failure = failures.find((error) => !isConflict(error) || memory.retries >= QUIET_RETRIES)
+  const failure = findReportable(failures, memory.retries)
   const problem = findProblem(observed, answer, failure, rows)
   const written = await report(services, set, nextStatus(set, found, problem, services.now()))
   if (searched) memory.lastSearch = { at: services.now(), usernames: searched }
@@ -353,67 +331,5 @@ async function convergeAndReport(
   }
 }
 
-/**
- * Finishes the removal of accounts, and returns the rows of `status.users`. A removed account has no row once its
- * Secret is gone.
- */
-async function finishAccounts(
-  services: OperatorServices,
-  set: AccountSet,
-  items: readonly Item[],
-  statuses: StatusByCredential,
-  orphans: Orphans | undefined,
-): Promise<readonly UserStatus[]> {
-  const users: UserStatus[] = []
-  for (const item of items) {
-    const status = item.is === 'rejected' ? statusOfRejected(item) : statuses.get(item.credential)
-    const user =
-      status && item.is === 'removed'
-        ? await finishRemoval(services, set, item, status, isOrphan(item, orphans))
-        : status
-    if (user) users.push(user)
-  }
-  return users
-}
-
-/** Returns the most urgent problem of the AccountSet as a whole. `failure` is the error of a failed write to a Secret. */
-function findProblem(
-  { server }: Observed,
-  answer: Answer,
-  failure: Error | undefined,
-  rows: readonly Row[],
-): Problem | undefined {
-  if ('problem' in answer) return answer.problem
-  if (failure) return toProblem(failure)
-  // A row that is not applied explains the condition Ready by itself. It is more urgent than the problems below, such as
-  // a future revocation that would fail (`cannotRevoke`), or a CA that cannot be published to clients.
-  if (rows.some(({ state }) => state !== 'Applied')) return undefined
-  const unprepared = answer.cannotRevoke ?? answer.lacksDatabase ?? answer.poolerAuth?.message
-  if (unprepared) return { reason: 'NotPrepared', message: unprepared }
-  const caProblem = server.clientCa?.problem ?? server.tunnelEnd?.ca.problem
-  return caProblem ? { reason: 'AdminSecretUnusable', message: caProblem } : undefined
-}
-
 const nameOverlap = (items: readonly Served[]): string =>
   items.map(({ credential, secret }) => `${credential}@${secret.version}`).join()
-
-const toProblem = (error: unknown): Problem => ({ reason: 'CallFailed', message: describeError(error) })
-
-/**
- * Logs an error that aborted the reconciliation. The status reports it only after `QUIET_RETRIES`, and never for a
- * conflict, so that a brief failure of the API server does not change the status.
- */
-async function reportFailure(
-  services: OperatorServices,
-  set: AccountSet,
-  { retries }: Memory,
-  error: unknown,
-): Promise<AccountSet> {
-  const problem = toProblem(error)
-  const accountSet = `${set.metadata.namespace}/${set.metadata.name}`
-  services.log(isConflict(error) ? 'debug' : 'warn', 'pass_failed', { accountSet, error: problem.message })
-  if (retries < QUIET_RETRIES || isConflict(error)) return set
-  const users = (set.status?.users ?? []).map(({ sessions: _sessions, ...user }) => user)
-  const status = nextStatus(set, { ...set.status, users }, problem, services.now())
-  return report(services, set, status).catch(() => set)
-}

@@ -9,9 +9,11 @@ import { loginOf } from '../kubernetes/account-secret.ts'
 import type { OperatorCluster } from '../kubernetes/cluster.ts'
 import { byCredential, isEnding, removalIdOf, type Served, type StatusByCredential } from './desired-state.ts'
 import type { Item } from './match.ts'
+import { isOrphan, type Orphans } from './orphans.ts'
 import { addRemovedUsers } from './removed-users.ts'
 import { announce, report } from './report.ts'
 import type { OperatorServices } from './services.ts'
+import { statusOfRejected } from './status.ts'
 
 /**
  * Records in `status.removed` each locked user whose last Secret is about to be deleted, and returns the updated
@@ -46,18 +48,39 @@ const wasNeverManaged = ({ username, secret }: Served, results: readonly UserRes
   results.some((result) => result.username === username && result.isLeftAlone)
 
 /**
+ * Finishes the removal of accounts, and returns the rows of `status.users`. A removed account has no row once its
+ * Secret is gone.
+ */
+export async function finishAccounts(
+  services: OperatorServices,
+  set: AccountSet,
+  items: readonly Item[],
+  statuses: StatusByCredential,
+  orphans: Orphans | undefined,
+): Promise<readonly UserStatus[]> {
+  const users: UserStatus[] = []
+  for (const item of items) {
+    const status = item.is === 'rejected' ? statusOfRejected(item) : statuses.get(item.credential)
+    const user =
+      status && item.is === 'removed' ? await finishRemoval(services, set, item, status, orphans) : status
+    if (user) users.push(user)
+  }
+  return users
+}
+
+/**
  * Deletes the Secret of a removed account once no Login uses the password and the removal is applied. The user is then
  * locked, unless it has another account or was left alone. Returns the account's status, or undefined if the Secret is gone.
  */
-export async function finishRemoval(
+async function finishRemoval(
   services: OperatorServices,
   set: AccountSet,
   item: Served,
   user: UserStatus,
-  isOrphan: boolean,
+  orphans: Orphans | undefined,
 ): Promise<UserStatus | undefined> {
   if (!isEnding(item, byCredential(set.status?.users)))
-    return { ...user, warnings: [describeKeptPassword(item, isOrphan), ...(user.warnings ?? [])] }
+    return { ...user, warnings: [describeKeptPassword(item, orphans), ...(user.warnings ?? [])] }
   if (user.state !== 'Applied') return user
   const remaining = await deleteSecret(services.cluster, item, user)
   if (remaining) return remaining
@@ -66,14 +89,15 @@ export async function finishRemoval(
     ? 'The user keeps its other password.'
     : 'The user is locked, and has no session.'
   const outcome = user.warnings?.join(' ') ?? state
-  const cause = isOrphan ? 'has left the list, its Login is gone' : 'has left the list'
+  const cause = isOrphan(item, orphans) ? 'has left the list, its Login is gone' : 'has left the list'
   const note = tidy(`${item.credential} ${cause}, and its Secret is deleted. ${outcome}`)
   await announce(services, set, { reason: 'AccountRemoved', note, isWarning: false })
   return undefined
 }
 
-function describeKeptPassword({ secret }: Served, isOrphan: boolean): string {
-  if (isOrphan)
+function describeKeptPassword(item: Served, orphans: Orphans | undefined): string {
+  const { secret } = item
+  if (isOrphan(item, orphans))
     return `the account has left the list, and Login "${loginOf(secret)}" no longer exists: the operator revokes its password once the user has had no session for ten minutes`
   // Released versions write exactly this text. If it differed, two versions would keep overwriting each other's status.
   return `the account has left the list, but Login "${loginOf(secret)}" may still use its password: it stays until the Login or kubectl revoke ends that password`
