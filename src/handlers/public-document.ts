@@ -1,5 +1,6 @@
 /** Caches and serves the discovery and OpenAPI documents, with an ETag. They do not change while the process runs. */
 import type { Context, Handler, MiddlewareHandler } from 'hono'
+import { sha256 } from '#digests'
 import { utf8 } from '../core/text.ts'
 import { json, reject } from './answer.ts'
 import type { Env } from './context.ts'
@@ -17,15 +18,15 @@ export function lazily(build: () => unknown): () => Promise<PublicDocument> {
   let kept: PublicDocument | undefined
   // Cache the document and not the promise: in workerd a promise belongs to the request that created it.
   return async () => {
-    kept ??= await documentOf(await build())
+    kept ??= documentOf(await build())
     return kept
   }
 }
 
-async function documentOf(body: unknown): Promise<PublicDocument> {
-  const digest = await crypto.subtle.digest('SHA-256', utf8(JSON.stringify(body)))
-  return { body, hash: new Uint8Array(digest).toHex() }
-}
+const documentOf = (body: unknown): PublicDocument => ({
+  body,
+  hash: sha256(utf8(JSON.stringify(body))).toHex(),
+})
 
 /** Sends the document, or 304 if the client has it. By default caches must revalidate, because an upgrade changes it. */
 export function answerDocument(

@@ -42,7 +42,7 @@ async function wiredWith(
   })
   return {
     values,
-    valuesFrom: withValuesReferences(before, await referencesTo(accounts, valuesPath), RELEASE),
+    valuesFrom: withValuesReferences(before, referencesTo(accounts, valuesPath), RELEASE),
     secrets: { ...secrets, ...Object.fromEntries(ours) },
   }
 }

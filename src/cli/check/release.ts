@@ -160,7 +160,7 @@ export async function checkRelease(
   const isFromCluster = textAt(object, 'metadata', 'uid') !== undefined
   const unused = [
     ...findLegacyPasswords(served, accounts, legacy),
-    ...(isFromCluster ? await findMissingWiring(served, accounts) : []),
+    ...(isFromCluster ? findMissingWiring(served, accounts) : []),
   ]
   return {
     problems: found,

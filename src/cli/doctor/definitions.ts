@@ -157,9 +157,6 @@ async function checkRelease(
     const secret = await reader.get('v1/secrets', candidate.name, namespace)
     if (secret !== undefined) legacy.push(secret)
   }
-  const unused = [
-    ...findLegacyPasswords(served, accounts, legacy),
-    ...(await findMissingWiring(served, accounts)),
-  ]
+  const unused = [...findLegacyPasswords(served, accounts, legacy), ...findMissingWiring(served, accounts)]
   return toResults('helmrelease', { name, namespace }, { problems: [], warnings: unused })
 }

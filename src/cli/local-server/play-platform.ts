@@ -53,11 +53,7 @@ async function wireReleases(sandbox: Sandbox, services: PlatformServices): Promi
     if (rules?.valuesPath === undefined || current === undefined) continue
     const { resourceVersion: _, ...metadata } = release.metadata
     const { accounts } = nameAccounts(await resolveDeclared(rules, release), metadata.name)
-    const valuesFrom = withValuesReferences(
-      current,
-      await referencesTo(accounts, rules.valuesPath),
-      metadata.name,
-    )
+    const valuesFrom = withValuesReferences(current, referencesTo(accounts, rules.valuesPath), metadata.name)
     sandbox.load({ ...release, metadata, spec: { ...release.spec, valuesFrom } })
   }
 }

@@ -34,10 +34,8 @@ export async function checkAccountUse(
   account: NamedAccount,
   { isRevoke, ...options }: KubeCallOptions & { readonly isRevoke: boolean },
 ): Promise<UseCheck> {
-  const [legacy, unwired] = await Promise.all([
-    legacySecretLookup(kube, served, options)(account.username),
-    findUnwired(served, [account]),
-  ])
+  const legacy = await legacySecretLookup(kube, served, options)(account.username)
+  const unwired = findUnwired(served, [account])
   const user = `user ${JSON.stringify(account.username)}`
   const effect = isRevoke ? 'revoking has no effect' : 'the new password does not work'
   const suspicions: string[] = []
@@ -73,11 +71,11 @@ export function findLegacyPasswords(
   })
 }
 
-export async function findMissingWiring(
+export function findMissingWiring(
   served: ReleaseWithRules,
   accounts: readonly NamedAccount[],
-): Promise<readonly Finding[]> {
-  const unwired = await findUnwired(served, accounts)
+): readonly Finding[] {
+  const unwired = findUnwired(served, accounts)
   if (unwired.length === 0) return []
   const message = `spec.valuesFrom names no account Secret for ${listUsers(unwired)}, so the chart gets no verifier for them`
   return [{ reason: 'MissingWiring', message, remedy: HOW_TO_WIRE }]

@@ -3,6 +3,7 @@
  * They apply only if the definition has a `valuesPath`. The mutating webhook writes them, which is called "wiring". An
  * entry is "ours" if it names a Secret `<release>.<account>.account`.
  */
+import { sha256 } from '#digests'
 import { isObject, isSameJson, own, textAt } from '../../core/json.ts'
 import { utf8 } from '../../core/text.ts'
 import type { HelmRelease } from '../../k8s/objects.ts'
@@ -21,22 +22,20 @@ export interface ValuesReference {
  * The `valuesFrom` entries that pass stored values to the chart, sorted by Secret name. The username is
  * hashed, because dots, commas and brackets are special in a `targetPath`.
  */
-export async function referencesTo(
+export const referencesTo = (
   accounts: readonly NamedAccount[],
   valuesPath: string,
-): Promise<readonly ValuesReference[]> {
-  const references = await Promise.all(
-    accounts.map(
-      async ({ username, secretName }): Promise<ValuesReference> => ({
+): readonly ValuesReference[] =>
+  accounts
+    .map(
+      ({ username, secretName }): ValuesReference => ({
         kind: 'Secret',
         name: secretName,
         valuesKey: 'password',
-        targetPath: `${valuesPath}.u${await sha256Hex(username)}`,
+        targetPath: `${valuesPath}.u${sha256(utf8(username)).toHex()}`,
       }),
-    ),
-  )
-  return references.toSorted((a, b) => (a.name < b.name ? -1 : 1))
-}
+    )
+    .toSorted((a, b) => (a.name < b.name ? -1 : 1))
 
 /** Undefined if `spec.valuesFrom` is not a list. */
 export function valuesFromOf({ spec }: Pick<HelmRelease, 'spec'>): readonly unknown[] | undefined {
@@ -64,16 +63,18 @@ export function withValuesReferences(
 }
 
 /** The accounts whose stored value does not reach the chart, because `spec.valuesFrom` lacks their entry. */
-export async function findUnwired(
+export function findUnwired(
   { release, rules: { valuesPath } }: ReleaseWithRules,
   accounts: readonly NamedAccount[],
-): Promise<readonly NamedAccount[]> {
+): readonly NamedAccount[] {
   if (valuesPath === undefined) return []
   const current = Map.groupBy(valuesFromOf(release) ?? [], referencedSecret)
   const isPresent = (wanted: ValuesReference) =>
     current.get(wanted.name)?.some((entry) => deliversSameValue(entry, wanted))
   const present = new Set(
-    (await referencesTo(accounts, valuesPath)).filter(isPresent).map(({ name }) => name),
+    referencesTo(accounts, valuesPath)
+      .filter(isPresent)
+      .map(({ name }) => name),
   )
   return accounts.filter(({ secretName }) => !present.has(secretName))
 }
@@ -98,6 +99,3 @@ export const referencedSecret = (entry: unknown): string =>
 
 export const isAccountSecretOf = (release: string, secretName: string): boolean =>
   secretName.startsWith(`${release}.`) && secretName.endsWith('.account')
-
-const sha256Hex = async (text: string): Promise<string> =>
-  new Uint8Array(await crypto.subtle.digest('SHA-256', utf8(text))).toHex()

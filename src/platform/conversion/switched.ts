@@ -55,7 +55,7 @@ export async function findReasonToSkip(
   const accounts = nameAccounts(target.declared, name).accounts.filter(({ username }) =>
     target.converted.has(username),
   )
-  const unwired = await findUnwired(target, accounts)
+  const unwired = findUnwired(target, accounts)
   if (unwired.length > 0) return ok(skipRelease('NotWired', name, listUsers(unwired)))
 
   const isNewChart = await usesAccounts(services, target, accounts)

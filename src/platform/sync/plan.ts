@@ -87,7 +87,7 @@ export interface PlanInput extends ServedRelease {
  * Decides what a sync must do for a release. It makes no calls, so a full sync can plan thousands of releases from lists. A
  * plan never changes a password that may be known to someone, and deletes nothing if a source has failed.
  */
-export async function planOf(input: PlanInput): Promise<readonly SyncStep[]> {
+export function planOf(input: PlanInput): readonly SyncStep[] {
   const { release, declared } = input
   if (isTerminating(release)) return []
   if (declared.causes.length > 0) return declared.causes.map(rejected)
@@ -96,7 +96,7 @@ export async function planOf(input: PlanInput): Promise<readonly SyncStep[]> {
     ...problems.map(({ cause }) => rejected(cause)),
     ...accounts.flatMap((account) => stepsFor(account, input)),
     ...undeclaredSteps(input),
-    ...(await wiringSteps(accounts, input)),
+    ...wiringSteps(accounts, input),
   ]
 }
 
@@ -109,10 +109,10 @@ const rejected = ({ field = 'spec.values', message }: Cause): SyncStep =>
  * Warns if the entries for account Secrets in `valuesFrom` are missing or wrong. A sync cannot correct them: the mint
  * service is not permitted to update HelmReleases, and only admission sets `valuesFrom`.
  */
-async function wiringSteps(accounts: readonly NamedAccount[], { release, rules }: ServedRelease) {
+function wiringSteps(accounts: readonly NamedAccount[], { release, rules }: ServedRelease) {
   const current = valuesFromOf(release)
   if (rules.valuesPath === undefined || current === undefined) return []
-  const wanted = await referencesTo(accounts, rules.valuesPath)
+  const wanted = referencesTo(accounts, rules.valuesPath)
   return withValuesReferences(current, wanted, release.metadata.name) === current
     ? []
     : [warn({ is: 'unwired' })]

@@ -135,7 +135,7 @@ async function planReleases(
       const secrets = new Map(own.map(({ secret }) => [secret.metadata.name, secret]))
       const declared = await resolveDeclared(rules, release)
       const now = kube.serverNow()
-      const steps = await planOf({ release, application, rules, declared, secrets, now, graceMs })
+      const steps = planOf({ release, application, rules, declared, secrets, now, graceMs })
       return steps.length === 0 ? { uid } : { uid, target: { namespace, release: name } }
     })
     if (!listed.ok) return listed

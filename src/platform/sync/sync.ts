@@ -147,7 +147,7 @@ export async function readPlan(
     if (!other.ok) return other
     if (other.value !== undefined) secrets.set(other.value.metadata.name, other.value)
   }
-  const steps = await planOf({ ...served, declared, secrets, now: kube.serverNow(), graceMs, seedsDeployed })
+  const steps = planOf({ ...served, declared, secrets, now: kube.serverNow(), graceMs, seedsDeployed })
   return keepLegacyPasswords(kube, { ...served, steps }, options)
 }
 

@@ -220,7 +220,7 @@ async function selectorsDigest(
 ): Promise<Result<string>> {
   const secrets = await readSelectors(scope, application, how)
   if (!secrets.ok) return secrets
-  return ok(secrets.value === undefined ? '' : await digestSelectors(secrets.value))
+  return ok(secrets.value === undefined ? '' : digestSelectors(secrets.value))
 }
 
 /**

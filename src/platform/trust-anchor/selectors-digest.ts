@@ -3,15 +3,16 @@
  * agree, or each would keep replacing the other's. It hashes what Go's `json.Marshal` makes of its type
  * `ApplicationDefinitionResources`: the fields in the order of their declaration, without the empty ones.
  */
+import { sha256 } from '#digests'
 import { isObject, own, textAt, textsOf } from '../../core/json.ts'
 import { utf8 } from '../../core/text.ts'
 
-export async function digestSelectors(secrets: unknown): Promise<string> {
+export function digestSelectors(secrets: unknown): string {
   const json = writeObject([
     ['exclude', writeList(own(secrets, 'exclude'), writeSelector)],
     ['include', writeList(own(secrets, 'include'), writeSelector)],
   ])
-  return new Uint8Array(await crypto.subtle.digest('SHA-256', utf8(json))).toHex()
+  return sha256(utf8(json)).toHex()
 }
 
 const writeSelector = (selector: unknown): string =>

@@ -97,7 +97,7 @@ async function wireSecrets(
   // The accounts are unknown. Validation rejects the write, unless the problem already existed.
   if (declared.causes.length > 0) return UNCHANGED
   const { accounts } = nameAccounts(declared, name)
-  const value = withValuesReferences(current, await referencesTo(accounts, valuesPath), name)
+  const value = withValuesReferences(current, referencesTo(accounts, valuesPath), name)
   const op = own(release.spec, 'valuesFrom') === undefined ? 'add' : 'replace'
   const manuallyAdded = current.filter(
     (entry) => !value.includes(entry) && !isGeneratedReference(entry, valuesPath),
