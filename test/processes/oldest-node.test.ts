@@ -15,6 +15,7 @@ import { send } from './raw-http.ts'
 
 const OLDEST = `${manifest.engines.node.replace('>=', '')}.0.0`
 const PACKAGE = `node-${process.platform === 'darwin' && process.arch === 'arm64' ? 'bin-' : ''}${process.platform}-${process.arch}`
+const ALWAYS = ['Host: localhost', `Authorization: Bearer ${ADMIN_TOKEN}`, 'Content-Type: application/json']
 const H2C = [
   'Connection: Upgrade, HTTP2-Settings',
   'Upgrade: h2c',
@@ -55,12 +56,7 @@ describe.each([OLDEST, process.versions.node])('the server on Node %s', (version
   afterAll(() => server.stop().finally(api.stop))
 
   function call(target: string, headers: readonly string[], body = '') {
-    const always = [
-      'Host: localhost',
-      `Authorization: Bearer ${ADMIN_TOKEN}`,
-      'Content-Type: application/json',
-    ]
-    const lines = [`${target} HTTP/1.1`, ...always, ...headers, `Content-Length: ${body.length}`, '', body]
+    const lines = [`${target} HTTP/1.1`, ...ALWAYS, ...headers, `Content-Length: ${body.length}`, '', body]
     return send(Number(server.found[1]), lines.join('\r\n'))
   }
 
@@ -76,6 +72,13 @@ describe.each([OLDEST, process.versions.node])('the server on Node %s', (version
 
   test('reads the body of a mint request that asks for an upgrade', async () => {
     expect(await call(`POST ${EXAMPLE_MINT}`, H2C, '{"spec"')).toMatchObject({ status: 400 })
+  })
+
+  // Later versions of Node merge the chunks that arrive together. See fragmented-body.test.ts.
+  test.runIf(version === OLDEST)('rejects a body of too many chunks', async () => {
+    const head = [`POST ${EXAMPLE_MINT} HTTP/1.1`, ...ALWAYS, 'Transfer-Encoding: chunked'].join('\r\n')
+    const request = `${head}\r\n\r\n${'1\r\n \r\n'.repeat(5000)}2\r\n{}\r\n0\r\n\r\n`
+    expect(await send(Number(server.found[1]), request)).toMatchObject({ status: 400 })
   })
 
   test('answers a read that asks for an upgrade', async () => {
