@@ -283,25 +283,23 @@ describe.concurrent.each([
       operator = await startOperator(engine)
     }
     const names = ['contractor', 'pair-a']
+    async function areSetElsewhere() {
+      const reads = await Promise.all(names.map((name) => place.mintonce.get(site.addressOf(name))))
+      return reads.map((read) => read.ok && read.value.status.password.setElsewhere)
+    }
     for (let round = 0; round < 2; round++) {
       holders = await Promise.all(
         names.map((name) => site.mint(name, { expirationSeconds: NOTICE_MS / 1000 })),
       )
       await Promise.all([...names, 'staff'].map(site.deleteSecret))
-      await becomes(
-        async () => (await showAll()).map(({ status }) => status.password.setElsewhere),
-        all(true),
-      )
+      await becomes(areSetElsewhere, all(true))
       expect(await checkAll()).toEqual(all(IN))
 
       await sleep(NOTICE_MS + 1000)
       // Instead of waiting for a resync.
       await restart()
       await becomes(checkAll, all(OUT))
-      await becomes(
-        async () => (await showAll()).map(({ status }) => status.password.setElsewhere),
-        all(undefined),
-      )
+      await becomes(areSetElsewhere, all(undefined))
       await site.becomesReady()
       expect([await staff.access(), (await site.readStatus()).repairs]).toEqual([IN, undefined])
     }
