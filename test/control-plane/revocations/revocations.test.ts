@@ -94,7 +94,9 @@ test.concurrent.for(BLOCKERS.filter(({ isSample }) => isSample || !IS_USUAL_RUN)
     }
 
     try {
-      await Promise.all(cells.map(checkCell))
+      // Without a wait, the mint service has two seconds to read the AccountSet. Starting all the commands can take longer.
+      for (const cell of cells.filter(({ way }) => !way.waits)) await checkCell(cell)
+      await Promise.all(cells.filter(({ way }) => way.waits).map(checkCell))
       for (const { way, holder, credential } of cells) {
         await expect.poll(holder.findSurvivors, { message: way.name }).toEqual(survivors)
         if (!credential) continue
