@@ -83,5 +83,5 @@ export async function startLimitedController(
     }
   }
 
-  return { death: awaitDeath(), measureMemory }
+  return { death: awaitDeath(), measureMemory, output: controller.output }
 }

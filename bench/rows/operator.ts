@@ -10,7 +10,7 @@ import {
 import { startPostgresql } from '../../test/support/databases/postgresql.ts'
 import type { DatabaseServer } from '../../test/support/databases/server.ts'
 import type { Figure } from '../figures.ts'
-import { type Bench, numbered, type Row, timed } from '../measure.ts'
+import { type Bench, numbered, type Row, timed, until } from '../measure.ts'
 import { startLimitedController } from './logins-controller.ts'
 
 const ACCOUNTS_PER_SET = 10
@@ -33,6 +33,10 @@ export const operator: Row = async (bench) => {
     const [few, many] = bench.isQuick ? [1, 2] : [10, 100]
     const small = await measureFleet(bench, place, servers, few)
     await small.remove()
+    // The operator processes a deletion one resync later. That work and its writes must not count toward the large fleet.
+    bench.doing('waiting until the operator has processed the deletions')
+    const countDeletions = () => program.output().match(/"account_set_deleted"/g)?.length
+    await until('the operator has processed the deletions', () => countDeletions() === few)
     const large = await measureFleet(bench, place, servers, many)
     await expectNoWrites(bench, place)
     const size = `${many * ACCOUNTS_PER_SET} accounts in ${many} AccountSets`
