@@ -7,7 +7,6 @@ import { parseAllDocuments } from 'yaml'
 import { GROUP } from '../../test/support/control-plane/aggregated.ts'
 import { registerApiService, SERVICE_HOST } from '../../test/support/control-plane/api-service.ts'
 import type { ControlPlane } from '../../test/support/control-plane/start.ts'
-import { adminOf } from '../../test/support/kube.ts'
 import { startProgram } from '../../test/support/processes/program.ts'
 import { ROOT } from '../../test/support/root.ts'
 import { imageFlags } from '../image-flags.ts'
@@ -41,15 +40,9 @@ export interface Host {
 /** The kubelet's first delay. */
 const RESTART_MS = 10_000
 const SAMPLE_MS = 1000
-const TOKEN_SECONDS = 24 * 3600
 
-async function requestToken(plane: ControlPlane, name: ComponentName): Promise<string> {
-  const path = `/api/v1/namespaces/mintonce/serviceaccounts/${COMPONENTS[name].account}/token`
-  const { status } = await adminOf(plane.adminFetch).create(path, {
-    spec: { expirationSeconds: TOKEN_SECONDS },
-  })
-  return status.token
-}
+const requestToken = (plane: ControlPlane, name: ComponentName): Promise<string> =>
+  plane.tokenOf('mintonce', COMPONENTS[name].account)
 
 async function connectMintService({ plane, mintPort }: Host) {
   const tokenFile = join(plane.folder, 'mint.token')

@@ -9,6 +9,9 @@ import { certificateFetch, writeKubeconfig } from './client.ts'
 import { compactEtcd, dumpEtcd, readEtcdLog } from './etcd.ts'
 import { ISSUER, type Ports } from './settings.ts'
 
+/** No kubelet renews these tokens, and a run of the benchmark outlasts the default of one hour. */
+const TOKEN_SECONDS = 24 * 3600
+
 export interface ControlPlane {
   readonly url: string
   readonly caFile: string
@@ -94,6 +97,7 @@ export async function connect(
         admin.fetch,
         `${url}/api/v1/namespaces/${namespace}/serviceaccounts/${serviceAccount}/token`,
         {
+          expirationSeconds: TOKEN_SECONDS,
           ...(audiences && { audiences }),
         },
       ),
@@ -133,7 +137,7 @@ async function whenCacheIsReady(fetch: ControlPlane['adminFetch'], request: Requ
 async function requestToken(
   adminFetch: ControlPlane['adminFetch'],
   url: string,
-  spec: { readonly audiences?: readonly string[] },
+  spec: { readonly expirationSeconds: number; readonly audiences?: readonly string[] },
 ): Promise<string> {
   const body = JSON.stringify({ apiVersion: 'authentication.k8s.io/v1', kind: 'TokenRequest', spec })
   const headers = { 'content-type': 'application/json' }
