@@ -1,4 +1,4 @@
-/** An AccountSet beside Vault and beside its floor, on the README's database. This row runs on the test node. */
+/** An AccountSet beside Vault and beside its floor, on a CloudNativePG database. This row runs on the test node. */
 import { spawn } from 'node:child_process'
 import { randomUUID } from 'node:crypto'
 import { once } from 'node:events'
@@ -8,7 +8,7 @@ import { installEngines } from '../../test/support/tools/debian.ts'
 import type { BareSend } from '../bare-client.ts'
 import type { BareOperator } from '../bare-operator.ts'
 import { type Bench, field, inPairs, inRounds, numbered, type Row, timed } from '../measure.ts'
-import { accessAs, bareMint, clientAs, GROUP, readmeInstallation } from './pods.ts'
+import { accessAs, bareMint, clientAs, GROUP, standaloneInstallation } from './pods.ts'
 import { compareWithVault, LOGIN_PLAN, type Login, type Sample } from './vault.ts'
 
 /** A tenth is a small difference, so this needs more rounds than the comparison with Vault. */
@@ -122,7 +122,7 @@ async function prepareNewcomers(bench: Bench): Promise<() => Promise<Login>> {
 }
 
 export const sets: Row = async (bench) => {
-  const { send } = await readmeInstallation(bench)
+  const { send } = await standaloneInstallation(bench)
   const adminPassword = randomUUID()
   await installAccountSet(bench, 'bench', adminPassword)
   await prepareFloor(adminPassword)

@@ -32,8 +32,8 @@ export async function accessAs(createToken: string) {
 
 export const clientAs = async (createToken: string) => createBareClient(await accessAs(createToken))
 
-/** Installs what the README installs. Returns a mint through kube-apiserver, by a ServiceAccount with `mintonce:mint`. */
-export const readmeInstallation = shared(async ({ doing }) => {
+/** Installs the mint service and a database. Returns a mint through kube-apiserver, by a ServiceAccount with `mintonce:mint`. */
+export const standaloneInstallation = shared(async ({ doing }) => {
   doing('installing CloudNativePG, a database and mintonce')
   await installCloudNativePg()
   await kubectl('apply -k deploy/standalone')
@@ -54,7 +54,7 @@ export const readmeInstallation = shared(async ({ doing }) => {
 })
 
 export const standalone: Row = async (bench) => {
-  const { mint, send } = await readmeInstallation(bench)
+  const { mint, send } = await standaloneInstallation(bench)
   const { compare: besideVault } = await compareWithVault(
     bench,
     { namespace: 'default', cluster: 'orders' },
@@ -66,7 +66,7 @@ export const standalone: Row = async (bench) => {
   const floor = await besideVault(await bareMint(hop, { namespace: 'default', credential: 'orders.web' }))
   return [
     {
-      what: "the README's installation, to the password",
+      what: 'the standalone installation, to the password',
       against: 'Vault',
       goal: 1,
       ...field(pairs, 'answer'),
@@ -113,7 +113,7 @@ function breakdown(hop: string, inside: readonly number[], floor: Pairs<Sample>)
 
 /** Both samples come from one mint: when it answers, and when a direct watch sees the operator's report. */
 export const wait: Row = async (bench) => {
-  const { mint } = await readmeInstallation(bench)
+  const { mint } = await standaloneInstallation(bench)
   // Without a version, the watch waits for a fresh cache, and can fail with an old etcd.
   const clusters = '/apis/postgresql.cnpg.io/v1/namespaces/default/clusters?watch=1&resourceVersion=0'
   const watcher = spawn('kubectl', ['get', '--raw', clusters], { stdio: ['ignore', 'pipe', 'inherit'] })

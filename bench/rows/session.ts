@@ -1,4 +1,4 @@
-/** How long a person waits for `kubectl mint`, on the README's database. This row runs on the test node. */
+/** How long a person waits for `kubectl mint`, on a CloudNativePG database. This row runs on the test node. */
 import { execFile, spawn } from 'node:child_process'
 import { randomUUID } from 'node:crypto'
 import { once } from 'node:events'
@@ -14,7 +14,7 @@ import type { Figure } from '../figures.ts'
 import { type Bench, inPairs, inRounds, type Row, timed } from '../measure.ts'
 import { bundleBare } from '../servers.ts'
 import { installAccountSet } from './account-sets.ts'
-import { GROUP, readmeInstallation } from './pods.ts'
+import { GROUP, standaloneInstallation } from './pods.ts'
 
 const TEAM = 'session.people'
 const QUERY = ['app', '-Atc', 'select 6 * 7']
@@ -65,7 +65,7 @@ async function countLogins(
 }
 
 export const session: Row = async (bench) => {
-  await readmeInstallation(bench)
+  await standaloneInstallation(bench)
   await installAccountSet(bench, 'session', randomUUID())
   const [{ psql }, env] = await Promise.all([installEngines(), withPlugins(bench)])
   const credential = `${GROUP}/namespaces/default/credentials/${TEAM}`
