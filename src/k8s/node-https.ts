@@ -9,12 +9,13 @@ import {
   type IncomingMessage,
 } from 'node:http'
 import { type AgentOptions, Agent as HttpsAgent, request as httpsRequest } from 'node:https'
-import { createSecureContext, TLSSocket } from 'node:tls'
+import { isIP } from 'node:net'
+import { checkServerIdentity, createSecureContext, TLSSocket } from 'node:tls'
 import { urlToHttpOptions } from 'node:url'
 import type { Fetch } from '../core/deps.ts'
 import { markNeverSent } from '../core/error-code.ts'
 
-/** The TLS and DNS options of a connection. */
+/** The TLS and DNS options of a connection. `servername` is the hostname or IP address that the certificate must have. */
 export type TlsOptions = Pick<
   AgentOptions,
   'ca' | 'cert' | 'key' | 'passphrase' | 'pfx' | 'servername' | 'rejectUnauthorized' | 'lookup'
@@ -112,7 +113,18 @@ export function withContext({ ca, cert, key, passphrase, pfx, ...rest }: TlsOpti
   const allowPartialTrustChain = ca !== undefined
   return {
     ...rest,
+    ...withoutAddressInSni(rest),
     secureContext: createSecureContext({ ca, cert, key, passphrase, pfx, allowPartialTrustChain }),
+  }
+}
+
+/** SNI cannot carry an IP address (RFC 6066, section 3), but the certificate must still be valid for that address. */
+function withoutAddressInSni({ servername = '' }: TlsOptions): AgentOptions {
+  const address = servername.replace(/^\[(.*)\]$/, '$1')
+  if (!isIP(address)) return {}
+  return {
+    servername: '',
+    checkServerIdentity: (_, certificate) => checkServerIdentity(address, certificate),
   }
 }
 

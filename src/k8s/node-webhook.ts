@@ -80,13 +80,7 @@ export const guardedLookup =
 export const createWebhookClient = ({ host, ca, mayBeLocal }: Server): HttpsClient =>
   createHttpsClient(undefined, {
     ...(ca === undefined ? {} : { ca }),
-    ...(isName(host) ? { servername: host } : {}),
+    servername: host,
     ...(mayBeLocal ? {} : { lookup: guardedLookup(lookup) }),
     rejectUnauthorized: true,
   })
-
-/**
- * Whether the host is a name rather than an IP address. SNI cannot carry an address (RFC 6066, section 3), and without
- * SNI Node checks the certificate against the address.
- */
-const isName = (host: string): boolean => !/^(\[.*\]|[\d.]+)$/.test(host)

@@ -1,7 +1,6 @@
 /** Calls the mint service at `--server` with the caller's token. The credentials of a kubeconfig never go there. */
 
 import type { IncomingMessage } from 'node:http'
-import { isIP } from 'node:net'
 import { text as readText } from 'node:stream/consumers'
 import { isRedirect } from '../../client/advice.ts'
 import { JSON_BODY, type PlainRequest, type PlainResponse } from '../../client/exchange.ts'
@@ -146,8 +145,7 @@ function readStatusMessage({ text }: PlainResponse): string | undefined {
 
 async function readTls({ hostname }: URL, { caFile }: ServerOptions): Promise<TlsOptions> {
   // The certificate must match the URL, not the local end of a tunnel.
-  const name = isIP(hostname.replace(/^\[|\]$/g, '')) ? {} : { servername: hostname }
-  return caFile === undefined ? name : { ...name, ca: await readCaFile(caFile) }
+  return { servername: hostname, ...(caFile !== undefined && { ca: await readCaFile(caFile) }) }
 }
 
 /** Explains an error that occurred before the request had a connection. */

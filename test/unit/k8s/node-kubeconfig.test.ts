@@ -165,6 +165,9 @@ describe('a cluster', () => {
     [{ 'certificate-authority': '', 'insecure-skip-tls-verify': true }, 'nobody'],
     [{ 'tls-server-name': 'localhost' }, 'nobody'],
     [{ 'tls-server-name': 'other.example' }, 'ERR_TLS_CERT_ALTNAME_INVALID'],
+    [{ 'tls-server-name': '127.0.0.1' }, 'nobody'],
+    [{ 'tls-server-name': '192.0.2.1' }, 'ERR_TLS_CERT_ALTNAME_INVALID'],
+    [{ 'tls-server-name': '[2001:db8::1]' }, 'ERR_TLS_CERT_ALTNAME_INVALID'],
   ])('is verified according to %j', async (cluster, outcome) => {
     expect(await ask(await connect({}, cluster)).catch(({ code }) => code)).toBe(outcome)
   })
