@@ -29,7 +29,6 @@ export function createBaseApp(services: Shared): Hono<Env> {
   return app
     .use(defaults(services))
     .use(measured(services))
-    .use(onlyErrors)
     .use(plainPath)
     .use(methodNotAllowed({ app, onMethodNotAllowed: wrongMethod }))
     .notFound((c) => reject(c, { reason: 'route_unknown' }))
@@ -55,15 +54,6 @@ const measured =
     if (verb === 'probe') return
     metrics.request({ verb, code: c.res.status, kind: c.get('kind') ?? '' }, secondsBetween(startedAt, now()))
   }
-
-/**
- * Replaces a thrown value that is not an Error with one that is. Hono passes only Errors to `onError`, and any other
- * value would reach the runtime, which may print it.
- */
-const onlyErrors: MiddlewareHandler<Env> = (_, next) =>
-  next().catch(() => {
-    throw Object.assign(new Error(), { name: 'thrown value' })
-  })
 
 /** Rejects a path that a proxy could interpret differently. `c.req.path` is of no use here: it is already decoded. */
 const plainPath: MiddlewareHandler<Env> = async (c, next) => {

@@ -259,10 +259,14 @@ test('an endless body times out, and nothing is written', async () => {
   expect(writes()).toBe(0)
 })
 
-test('a crash is a plain 500, and the log has no error message', async () => {
+test.each([
+  ['TypeError', new TypeError('could not read eyJhbGciOi')],
+  ['Error', 'could not read eyJhbGciOi'],
+  ['Error', { token: 'eyJhbGciOi' }],
+])('a crash is a plain 500, and the log has only the name %s for %o', async (error, thrown) => {
   const { call, logged } = scriptedApp({
     getSecret: async () => {
-      throw new TypeError('could not read eyJhbGciOi')
+      throw thrown
     },
   })
   const answer = await call(MINT, POST)
@@ -270,7 +274,7 @@ test('a crash is a plain 500, and the log has no error message', async () => {
   expect(await answer.json()).toMatchObject({ kind: 'Status', message: 'internal error' })
   expect(logged.find(({ event }) => event === 'crashed')).toMatchObject({
     level: 'error',
-    fields: { error: 'TypeError' },
+    fields: { error },
   })
   expect(JSON.stringify(logged)).not.toContain('eyJhbGciOi')
 })
