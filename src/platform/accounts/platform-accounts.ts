@@ -86,8 +86,10 @@ function findServed(
   if (application === undefined) return ok({ whyNot: `HelmRelease "${name.release}" is not an application` })
   const rules = rulesFor(application.kind)
   if (!rules.ok) return rules
-  if (!rules.value)
-    return ok({ whyNot: `applications of kind ${application.kind} have no minted credentials` })
+  if (!rules.value) {
+    const sources = `no CredentialTemplate has its name, and the kind ${application.kind} has no spec.credentials`
+    return ok({ whyNot: `HelmRelease "${name.release}" does not declare this account: ${sources}` })
+  }
   if (release.metadata.deletionTimestamp !== undefined) {
     return fail({ reason: 'release_terminating', name: credential, release: name.release })
   }
