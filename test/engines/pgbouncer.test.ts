@@ -1,8 +1,14 @@
 /** How a real PgBouncer treats a user without a valid row. test/control-plane/pgbouncer.test.ts follows the manual. */
 import { expect, onTestFinished, test } from 'vitest'
-import { asAdministrator, createLookupUser, startPgbouncer } from '../support/databases/pgbouncer.ts'
+import { createPasswordCheck } from '../../src/cli/import/postgresql/password-check.ts'
+import {
+  asAdministrator,
+  createLookupUser,
+  iniIgnoringOptions,
+  startPgbouncer,
+} from '../support/databases/pgbouncer.ts'
 import { startPostgresql } from '../support/databases/postgresql.ts'
-import { runOnce } from '../support/databases/server.ts'
+import { newPassword, runOnce } from '../support/databases/server.ts'
 import { codeOf } from '../support/pages/code.ts'
 import { createKit } from './account-sets/kit.ts'
 import { createSet } from './account-sets/whole-reconciliation.ts'
@@ -32,4 +38,20 @@ test('an expired password, or an empty one, does not reach an open server connec
   await server.asAdmin('DROP OWNED BY renamed; DROP ROLE renamed')
   await expect(runQuery(EMPTY_PASSWORD), 'dropped').rejects.toThrow('authentication failed')
   await expect(pgbouncer.connect('unknown', password)).rejects.toThrow('authentication failed')
+})
+
+test('import tells a wrong password from the right one through PgBouncer', async () => {
+  const server = await startPostgresql('conda-forge')
+  onTestFinished(server.stop)
+  const app = { username: 'shop', password: newPassword() }
+  await asAdministrator(server, `CREATE ROLE shop LOGIN PASSWORD '${app.password}'`)
+  const { endpoint } = server
+  const admin = { username: endpoint.username, password: endpoint.password }
+  const pgbouncer = await startPgbouncer(server, { users: [admin, app], ini: iniIgnoringOptions(server, []) })
+  onTestFinished(pgbouncer.stop)
+
+  const host = { host: endpoint.host, port: pgbouncer.port }
+  const check = createPasswordCheck({ endpoint, host }, endpoint.database)
+  expect(await check(app, true)).toBe(true)
+  expect(await check({ ...app, password: newPassword() }, true)).toBe(false)
 })

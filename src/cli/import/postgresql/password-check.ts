@@ -12,7 +12,6 @@ import { asAdmin, logIn } from './connection.ts'
  */
 const MAX_LOGINS_PER_USER = 2
 
-const WRONG_PASSWORD = '28P01'
 /**
  * The SQLSTATEs that prove the password right, because the server checks CONNECT, whether the database exists, and the
  * connection limits only after the password.
@@ -40,7 +39,7 @@ export function createPasswordCheck(connected: ConnectedServer, database: string
     if (!attempt.failure) attempt.session.close()
     if (!attempt.wasAskedForPassword) return undefined
     if (!attempt.failure || AFTER_AUTHENTICATION.includes(attempt.failure.code ?? '')) return true
-    return attempt.failure.code === WRONG_PASSWORD ? false : undefined
+    return attempt.failure.isWrongPassword ? false : undefined
   }
 
   return async (credentials, mayLogIn) => {
