@@ -127,7 +127,7 @@ function describeKey(key: string, client: Client): Finding | undefined {
     )
   // `caFile` applies neither to the URI for mysql2, nor to MySQL's JDBC driver, which needs a keystore.
   if (tls.engine === 'mysql' || (tls.engine === 'mariadb' && key === 'uri')) return undefined
-  return login.spec.secret.caFile ? describeCaFile(client) : describeMissingCaFile(client)
+  return login.spec.secret.caFile ? describeCaFile(client) : describeMissingCaFile(key, client)
 }
 
 function describeOwnKey(template: string, client: Client): Finding | undefined {
@@ -167,15 +167,24 @@ function mayFollowMysqlRecipe(template: string, { login, tls, containers }: Clie
   return !tls.hasPrivateCa || containers.some(getsCa)
 }
 
-function describeMissingCaFile({ tls, containers }: Client): Finding | undefined {
+function describeMissingCaFile(key: string, { tls, containers }: Client): Finding | undefined {
   const hasTrustStore = containers.some(({ mounts }) =>
     mounts.some(({ mountPath }) => TRUST_STORE.test(mountPath)),
   )
-  if (!tls.hasPrivateCa || hasTrustStore) return undefined
+  if (!checksCertificate(tls.mode) || hasTrustStore) return undefined
+  const lack = `which asks for ${tls.mode} without the path of the CA`
+  if (tls.hasPrivateCa)
+    return finding(
+      'MissingCaFile',
+      `${lack}, so it cannot connect unless the code or the image supplies the CA`,
+      `mount the key ${CA_KEY}, and set spec.secret.caFile to the path of that file`,
+    )
+  // `jdbc-uri` uses Java's trust store, but libpq ignores that of the system.
+  if (key !== 'uri') return undefined
   return finding(
     'MissingCaFile',
-    `which asks for ${tls.mode} without the path of the CA, so it cannot connect unless the code or the image supplies the CA`,
-    `mount the key ${CA_KEY}, and set spec.secret.caFile to the path of that file`,
+    `${lack}, so a driver that is based on libpq, such as psycopg, cannot connect even if the CA is public`,
+    `set spec.secret.caFile to the CA bundle in the image, such as /etc/ssl/certs/ca-certificates.crt, or to where the pods mount the key ${CA_KEY}`,
   )
 }
 

@@ -16,8 +16,14 @@ const KEYWORDS = /(^|[\s;])(host|server) ?=/i
 const LOCAL = /[@/(=] ?(localhost|127\.0\.0\.1|\[?::1\]?)(?![-.\w])|(host|socket\w*)=(\/|%2F)|socketFactory=/i
 /** Matches a TLS option with its `=` or `:`. A colon before a port belongs to a hostname, and does not count. */
 const TLS_OPTION = /(ssl|tls)[-\w. ]{0,40}["']?(=|:(?!\d|\{port\}))/i
-const TLS_OFF = /\b(ssl[-_ ]?mode=disabled?|(use)?ssl=false|tls=false)\b/i
-const TLS_OPTIONAL = /\b(ssl[-_ ]?mode|tls)=(allow|prefer|preferred)\b/i
+const TLS_OFF = /\b(ssl[-_ ]?mode|(use)?ssl|tls)=(0|false|no|none|off|disabled?)(?![-\w])/i
+const TLS_OPTIONAL = /\b(ssl[-_ ]?mode|ssl|tls)=(allow|prefer|preferred)\b/i
+/**
+ * The options with which libpq, pgx and pgJDBC still fall back to plaintext, because they only name a file or its password.
+ * `sslrootcert=system` is the exception: it implies `verify-full`.
+ */
+const LIBPQ_FILE_OPTIONS = /\bssl(rootcert(?!=system\b)|cert|key|password|crl|crldir)=[^\s&;"']*/gi
+const MYSQL_URI = /(mysql|mariadb)[\w+]{0,20}:\/\/|@tcp\(/i
 
 /** Describes why a template of a Login does not ask for TLS. Undefined if it may, or if it is not a connection string. */
 export function describeMissingTls(template: string): string | undefined {
@@ -26,7 +32,9 @@ export function describeMissingTls(template: string): string | undefined {
   if (!isConnectionString || isLocal(template)) return undefined
   if (TLS_OFF.test(template)) return 'turns TLS off'
   if (TLS_OPTIONAL.test(template)) return 'allows plaintext'
-  return hasTlsOption(template) ? undefined : 'has no TLS option'
+  if (!hasTlsOption(template)) return 'has no TLS option'
+  const asksForTls = MYSQL_URI.test(template) || hasTlsOption(template.replace(LIBPQ_FILE_OPTIONS, ''))
+  return asksForTls ? undefined : 'allows plaintext without an sslmode'
 }
 
 export const isLocal = (connection: string): boolean => LOCAL.test(connection)
@@ -83,10 +91,8 @@ export function readTlsOptions(text: string): TlsSetting | undefined {
   return { turnsOn, verifies: namesVerifyingMode(text), namesCa, isOfLibpq: LIBPQ_VARIABLE.test(text) }
 }
 
-const IGNORES_LIBPQ = /jdbc:|(mysql|mariadb)[\w+]{0,20}:\/\/|@tcp\(/i
-
 const appliesTo = (connection: string, { isOfLibpq }: TlsSetting): boolean =>
-  !isOfLibpq || !IGNORES_LIBPQ.test(connection)
+  !isOfLibpq || !(/jdbc:/i.test(connection) || MYSQL_URI.test(connection))
 
 /**
  * Whether a container with these settings may use TLS for a connection string that does not ask for it. An option in

@@ -166,6 +166,19 @@ describe('warns, until the advice is followed, about', () => {
       /which allows plaintext/,
       [reads('uri')],
     ],
+    ['a custom key with ssl=0', [ownKey(`${PLAIN}?ssl=0`)], /which turns TLS off/, [reads('uri')]],
+    [
+      'a custom key that only names the CA',
+      [ownKey(`${PLAIN}?sslrootcert=${CA_FILE}`)],
+      /which allows plaintext without an sslmode/,
+      [ownKey(`${PLAIN}?sslrootcert=${CA_FILE}&sslmode=verify-full`)],
+    ],
+    [
+      'a public CA without caFile',
+      [publicCa, withCaFile(), unmounted],
+      /based on libpq.* set spec.secret.caFile to the CA bundle/,
+      [withCaFile('/etc/ssl/certs/ca-certificates.crt')],
+    ],
     [
       'a custom key in the mode require',
       [ownKey(), inMode('require')],
@@ -453,7 +466,15 @@ describe('does not warn about', () => {
       withEnvFrom({ configMapRef: { name: 'absent' } }),
     ],
 
-    ['a public CA without caFile', publicCa, withCaFile(), unmounted],
+    [
+      "jdbc-uri with a public CA, which is in Java's trust store",
+      publicCa,
+      reads('jdbc-uri'),
+      withCaFile(),
+      unmounted,
+    ],
+    ['sslrootcert=system, which implies verify-full', ownKey(`${PLAIN}?sslrootcert=system`)],
+    ['sslmode=no-verify', ownKey(`${PLAIN}?sslmode=no-verify`)],
     ['a public CA in the image', publicCa, unmounted],
     ['the mode require without a CA', inMode('require'), unmounted],
     ["the image's CA bundle", withCaFile('/etc/ssl/certs/ca-certificates.crt'), unmounted],
