@@ -1,4 +1,4 @@
-/** Reports the components that can read every Secret in the cluster. */
+/** Reports the components that can read every Secret in the cluster, or any in kube-system. */
 import { BINDING } from '../../../credentials/chosen-namespaces.ts'
 import type { ClusterReader } from '../../shared/cluster/reader.ts'
 import {
@@ -24,6 +24,8 @@ export interface Restriction {
   readonly obsoleteBindings: readonly ObsoleteBinding[]
 }
 
+const SYSTEM = 'kube-system'
+
 interface Component {
   readonly serviceAccount: string
   /** The shipped role that lets it read Secrets. */
@@ -47,9 +49,11 @@ export async function checkSecretAccess(
     ]
   }
   const results: CheckResult[] = []
-  for (const component of components) results.push(await checkComponent(reader, component, restriction))
+  const named = await listNamedSecrets(reader)
+  for (const component of components)
+    results.push(await checkComponent(reader, component, restriction, named))
   // One command usually restricts all components.
-  const alike = Map.groupBy(results, ({ level, reason, remedy }) => `${level} ${reason} ${remedy}`)
+  const alike = Map.groupBy(results, ({ level, message, remedy }) => `${level} ${message} ${remedy}`)
   return [...alike.values()].flatMap((same) => {
     const names = same.map(({ object }) => object).join(', ')
     const [first] = same
@@ -75,25 +79,51 @@ async function findComponents(reader: ClusterReader, installation: Installation 
   return components
 }
 
+/** The Secrets that a role which may apply in kube-system names. An access review without a name ignores such a rule. */
+async function listNamedSecrets(reader: ClusterReader): Promise<readonly string[]> {
+  const roles = await Promise.all([
+    reader.list('rbac.authorization.k8s.io/v1/roles', SYSTEM),
+    reader.list('rbac.authorization.k8s.io/v1/clusterroles', undefined),
+  ])
+  const names = roles
+    .flat()
+    .flatMap(({ rules }) => rules ?? [])
+    .filter(({ resources }) => resources?.includes('secrets') || resources?.includes('*'))
+    .flatMap(({ resourceNames }) => resourceNames ?? [])
+  return [...new Set(names)].toSorted()
+}
+
 async function checkComponent(
   reader: ClusterReader,
   { serviceAccount, role }: Component,
   restriction: Restriction,
+  namedSecrets: readonly string[],
 ): Promise<CheckResult> {
   const object = `serviceaccount/${serviceAccount}`
-  async function mayRead(namespace: string): Promise<boolean> {
+  async function mayRead(namespace: string, name?: string): Promise<boolean> {
     const ask = (verb: string) =>
-      reader.allows(NAMESPACE, serviceAccount, { verb, resource: 'secrets', namespace })
+      reader.allows(NAMESPACE, serviceAccount, {
+        verb,
+        resource: 'secrets',
+        namespace,
+        ...(name && { name }),
+      })
     return (await Promise.all(['get', 'list', 'watch'].map(ask))).includes(true)
   }
   if (!(await mayRead(''))) {
-    if (!(await mayRead('kube-system'))) return fine(object)
-    return error(
-      'ReadsSystemSecrets',
-      object,
-      'can read the Secrets in kube-system, which may give control of the cluster',
-      'kubectl -n kube-system get rolebindings -o wide # and remove it from the one that allows this',
-    )
+    const report = (secrets: string, bindings: string) =>
+      error(
+        'ReadsSystemSecrets',
+        object,
+        `can read ${secrets} in ${SYSTEM}, which may give control of the cluster`,
+        `kubectl -n ${SYSTEM} get ${bindings} -o wide # and remove it from the one that allows this`,
+      )
+    if (await mayRead(SYSTEM)) return report('the Secrets', 'rolebindings')
+    const readable: string[] = []
+    for (const name of namedSecrets) if (await mayRead(SYSTEM, name)) readable.push(`secret/${name}`)
+    return readable.length === 0
+      ? fine(object)
+      : report(readable.join(', '), 'rolebindings,clusterrolebindings')
   }
 
   const problem = 'can read every Secret in the cluster'

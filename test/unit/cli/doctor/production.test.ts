@@ -228,6 +228,20 @@ describe('access to Secrets with', () =>
       /^error serviceaccount\/mintonce: can read the Secrets in kube-system/,
     ],
     [
+      'a Role for one named Secret in kube-system',
+      (c) => {
+        const rules = [
+          { apiGroups: [''], resources: ['secrets'], verbs: ['get'], resourceNames: ['token', 'other'] },
+        ]
+        c.add({ ...object('rbac.authorization.k8s.io/v1', 'Role', 'kube-system/one-secret'), rules })
+        const { allows } = c
+        c.allows = (name, wanted) =>
+          (name === 'mintonce' && wanted.namespace === 'kube-system' && wanted.name === 'token') ||
+          allows(name, wanted)
+      },
+      /^error serviceaccount\/mintonce: can read secret\/token in kube-system/,
+    ],
+    [
       'a platform variant',
       (c) => [unrestrict(c), c.remove('ClusterRole', 'mintonce:accounts')],
       new RegExp(`^warning ${ALL}: can read every Secret`),
