@@ -29,6 +29,7 @@ DELIMITER ;;
   SET problem = (
     SELECT CONCAT('only the ', IF(MAX(is_live), 'database', 'dump'), ' has the column ', table_id, '.', column_id)
     FROM mintonce_columns GROUP BY table_id, column_id HAVING COUNT(*) = 1 LIMIT 1);
+  SET problem = COALESCE(problem, CONCAT('the dump omits rows of ', @omitted, '. Use a full dump, or empty that table'));
   SET problem = COALESCE(problem, (
     SELECT CONCAT('the table ', CONVERT(table_name USING utf8mb4), ' does not use InnoDB') FROM information_schema.tables
     WHERE table_schema = @target AND table_type IN ('BASE TABLE', 'SYSTEM VERSIONED') AND engine <> 'InnoDB' LIMIT 1));

@@ -43,6 +43,11 @@ pg_restore --list --verbose "$archive" | awk '
   /^[0-9]/ { decide(); entry = what = $0; needs = ""; sub(/^[0-9]+; [0-9]+ [0-9]+ /, "", what) }
   END { decide() }
 ' "$work/schemas" - >"$work/list"
+# 1259 is the OID of pg_class. Without a definition, the rows were left out above, and nothing would be restored.
+grep -q '^[0-9]*; 1259 ' "$work/list" || {
+  echo 'the dump defines no tables: create it without --data-only' >&2
+  exit 1
+}
 
 # pg_restore tries to drop the constraints that a partition inherits, which fails. They go with the table anyway.
 sql >"$work/inherited" <<'SQL'
@@ -61,4 +66,4 @@ skip_inherited() {
 {
   cat "$(dirname "$0")/postgresql.sql"
   pg_restore --single-transaction --clean --if-exists --use-list="$work/list" --file=- "$@" "$archive" | skip_inherited
-} | sql --set=has_privileges="$has_privileges" >/dev/null
+} | sql --set=has_privileges="$has_privileges" --set=list="$work/list" >/dev/null

@@ -33,6 +33,27 @@ CREATE FUNCTION pg_temp.to_grantee(role oid, is_grantable boolean) RETURNS text 
 
 CREATE FUNCTION pg_temp.fail(message text) RETURNS void LANGUAGE plpgsql AS $$ BEGIN RAISE '%', message; END $$;
 
+-- A table must not lose its rows to a dump that omits them. Replacing a partitioned table also drops its partitions.
+-- A line of the list ends with the owner, whose name may have spaces too. An empty table has a TABLE DATA line as well.
+\set entries `cat :'list'`
+CREATE TEMP TABLE dumped AS
+  SELECT left(entry, -length(ending)) AS entry
+  FROM regexp_split_to_table(:'entries', '\n') AS line, regexp_replace(line, '^\d+; \d+ \d+ ', '') AS entry,
+    LATERAL (SELECT substring(entry FROM ' \S*$') UNION SELECT ' ' || rolname FROM pg_roles WHERE rolname ~ ' ') AS owner (ending)
+  WHERE right(entry, length(ending)) = ending;
+WITH tables AS (
+  SELECT c.oid, relkind, translate(nspname || ' ' || relname, E'\r\n', '  ') AS name
+  FROM pg_class c JOIN pg_namespace n ON n.oid = relnamespace WHERE relkind IN ('r', 'p')
+), replaced AS (
+  SELECT oid FROM tables JOIN dumped ON entry = 'TABLE ' || name
+), dropped AS (
+  TABLE replaced UNION SELECT relid FROM replaced, pg_partition_tree(oid)
+)
+SELECT pg_temp.fail(format('the dump omits the rows of %s. Use a dump that has them, or discard the current rows with TRUNCATE first',
+  string_agg(oid::regclass::text, ', ' ORDER BY name)))
+FROM tables JOIN dropped USING (oid) LEFT JOIN dumped ON entry = 'TABLE DATA ' || name
+WHERE entry IS NULL AND pg_relation_size(oid) > 0 HAVING count(*) > 0;
+
 -- Each row is one fact about an object, with the statements that establish and remove it. Steps run in order.
 CREATE TEMP VIEW facts AS
   SELECT step, kind || name AS object, format('ALTER %s %s OWNER TO %s', kind, name, owner::regrole) AS establish,

@@ -113,7 +113,7 @@ export function testRestore(setting: () => Setting): void {
     expect(await sql('SHOW TABLES FROM app_restore')).toEqual([])
   })
 
-  test("restores an administrator's dump, but not one that names its database or has no rows", async () => {
+  test("restores an administrator's dump, but not one that names its database or omits rows", async () => {
     const { endpoint, authority } = setting().production
     const password = newPassword()
     await sql(`CREATE USER backup IDENTIFIED BY '${password}'; GRANT ALL ON *.* TO backup`)
@@ -126,7 +126,9 @@ export function testRestore(setting: () => Setting): void {
     await dump('--databases app')
     await expectFailure(laptop, 'the dump names its database')
     await dump('--no-data app')
-    await expectFailure(laptop, 'the dump has no rows')
+    await expectFailure(laptop, 'the dump omits rows of `')
+    await dump('--where="1 LIMIT 1" app')
+    await expectFailure(laptop, 'the dump omits rows of `')
 
     await dump('app')
     expect(await readFile(laptop.file, 'utf8')).toMatch(/TRIGGER.*EVENT.*PROCEDURE/s)
@@ -148,6 +150,22 @@ export function testRestore(setting: () => Setting): void {
     const laptop = await dumpAndChange(changes)
     await writeFile(join(laptop.home, '.my.cnf'), '[mysql]\nforce\n', { flag: 'a' })
     await expectFailure(laptop, error)
+  })
+
+  test('restores a dump without the rows of a table only once that table is empty', async () => {
+    const laptop = await dumpAndChange()
+    const dump = recipe('#tools-mysqldump')
+    // MySQL has no flag for this, so people join two dumps.
+    await laptop.run(
+      setting().production.endpoint.engine === 'mariadb'
+        ? dump.replace(' app >', ' --ignore-table-data=app.audit app >')
+        : `${dump.replace(/ app >.*/, ' --no-data app audit > app.sql')}
+          ${dump.replace(/ app >.*/, ' --ignore-table=app.audit app >> app.sql')}`,
+    )
+    await expectFailure(laptop, 'the dump omits rows of `audit`. Use a full dump, or empty that table')
+    await sql('DELETE FROM app.customers; TRUNCATE app.audit')
+    await laptop.run(recipe('#tools-mysql-restore'))
+    expect((await readState()).rows).toEqual({ ...laptop.before.rows, audit: [] })
   })
 
   test('changes nothing if the dump ends early', async () => {

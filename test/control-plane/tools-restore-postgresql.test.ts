@@ -185,6 +185,28 @@ describe.each(['debian', 'conda-forge'] as const)('PostgreSQL from %s', (source)
     await expectFailure(await dumpAndChange(changes, LOGO), error)
   })
 
+  test.each([
+    ['--schema-only', 'omits the rows of "Two words"."no key", shop.customers, shop.ledger, shop.visits_1.'],
+    ['--exclude-table-data=shop.ledger', 'omits the rows of shop.ledger.'],
+    ['--exclude-table=shop.visits_1', 'omits the rows of shop.visits_1.'],
+    ['--data-only', 'the dump defines no tables'],
+  ])('changes nothing with a dump that was created with %s', async (flag, error) => {
+    const laptop = await openShop('CREATE TABLE "ledger 2" AS SELECT 1; TRUNCATE "ledger 2";')
+    await laptop.run(codeOf('#tools-pg-dump').replace('pg_dump', `pg_dump ${flag}`))
+    const before = await readState()
+    await expectFailure({ ...laptop, dumped: before, before }, error)
+  })
+
+  test('restores a dump without the rows of a table once that table is empty', async () => {
+    const { run } = await openShop()
+    await run(codeOf('#tools-pg-dump').replace('pg_dump', 'pg_dump --exclude-table-data=shop.visits_1'))
+    await sql('TRUNCATE shop.visits_1')
+    const truncated = await readState()
+    await sql('DELETE FROM "Two words"."no key"')
+    await run(codeOf('#tools-pg-restore'))
+    expect(await readState()).toEqual(truncated)
+  })
+
   test('changes nothing if the archive ends early', async () => {
     const laptop = await dumpAndChange()
     await writeFile(laptop.file, (await readFile(laptop.file)).subarray(0, -40))
