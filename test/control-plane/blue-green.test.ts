@@ -3,6 +3,7 @@ import { readFile, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { parse } from 'yaml'
+import { nameBlock, toBlockConfigMap } from '../../src/credentials/team/block.ts'
 import { setsIn, startAccountSetPlace } from '../support/control-plane/account-set-place.ts'
 import { API_VERSION } from '../support/control-plane/logins-place.ts'
 import { build } from '../support/control-plane/shipped.ts'
@@ -81,8 +82,8 @@ async function startCluster(name: string) {
       const { data } = await admin.get(`/api/v1/namespaces/${shop}/secrets/orders`)
       return { username: decode(data.username), password: decode(data.password) }
     },
-    async mintForMember(): Promise<Login> {
-      const output = await run('kubectl-mint', `-n ${db} orders.analysts --wait=90s`)
+    async mintForMember(flags = ''): Promise<Login> {
+      const output = await run('kubectl-mint', `-n ${db} orders.analysts --wait=90s ${flags}`.trim())
       const [, username = '', password = ''] = /username: (.*)\npassword: (.*)/.exec(output) ?? []
       return { username, password }
     },
@@ -241,6 +242,16 @@ describe.each(SCENARIOS)('on $name', LONG, (scenario) => {
     expect((await green.status()).otherUsers.orphaned).toContainEqual(
       expect.objectContaining({ accountSet: `${db}/orders` }),
     )
+  })
+
+  test('a person who is blocked in blue cannot mint in green', async () => {
+    await page.run('#blue-green-blocks')
+    const leaver = `leaver@${scenario.name}.example.org`
+    await blue.place.plane.apply([toBlockConfigMap(db, { person: leaver })])
+    await page.run('#blue-green-blocks')
+    await expect(green.mintForMember(`--as=${leaver} --as-group=system:masters`)).rejects.toThrow('blocked')
+    await green.place.plane.kubectl(['-n', db, 'delete', 'configmap', nameBlock(leaver)])
+    await blue.place.plane.kubectl(['-n', db, 'delete', 'configmap', nameBlock(leaver)])
   })
 
   test('retiring blue locks its users and terminates their sessions, while green keeps working', async () => {

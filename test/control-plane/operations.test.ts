@@ -129,7 +129,7 @@ beforeAll(async () => {
   page = await follow(
     'docs/operations/backup-and-restore.md',
     plane,
-    (block) => `PATH=${plugins.bin}:$PATH\n${block}`,
+    (block) => `PATH=${plugins.bin}:$PATH\n${block.replace(' --context rehearsal', '')}`,
   )
   await onLoopback(page.folder, port)
   for (const folder of ['standalone', 'logins', 'operator'])
@@ -252,6 +252,18 @@ test('a restored password still expires on time', async () => {
 
 test('a restored Secret does not trigger the warning about manifests', async () => {
   expect((await plugin('revoke', 'orders.jane')).stderr).not.toContain('manifest')
+})
+
+test('a rehearsal from etcd removes what connects to the database, and nothing else', async () => {
+  await kubectl(`apply -k ${page.folder}/deploy/rotate-admin`)
+  const listWorkloads = async () => (await kubectl('get deployments,cronjobs -A -o name')).trim().split('\n')
+  const before = await listWorkloads()
+  await page.run('#operations-rehearse')
+  const after = await listWorkloads()
+  expect(before.filter((name) => !after.includes(name))).toEqual([
+    'deployment.apps/mintonce-operator',
+    'cronjob.batch/mintonce-rotate-admin',
+  ])
 })
 
 test('every command on the page was run', () => {

@@ -5,6 +5,7 @@
 import { cp } from 'node:fs/promises'
 import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
+import { toBlockConfigMap } from '../../src/credentials/team/block.ts'
 import { ACCOUNT_SET_API_VERSION, TAKE_OVER } from '../../src/k8s/crds/account-set.ts'
 import { setsIn, startAccountSetPlace } from '../support/control-plane/account-set-place.ts'
 import { build, buildOverlay } from '../support/control-plane/shipped.ts'
@@ -280,6 +281,7 @@ describe.each(ENGINES)('on $engine', LONG, ({ engine, start, setPassword, catalo
   })
 
   test('a restore into a new cluster keeps every password, and revokes once it has taken over', async () => {
+    await blue.place.plane.apply([toBlockConfigMap(db, { person: 'leaver' })])
     await blue.backup.run('#operations-back-up')
     await cp(join(blue.backup.folder, 'backup'), join(green.backup.folder, 'backup'), { recursive: true })
     await green.backup.run('#operations-restore')
@@ -290,6 +292,8 @@ describe.each(ENGINES)('on $engine', LONG, ({ engine, start, setPassword, catalo
 
     await green.backup.run('#operations-take-over')
     await green.reaches('Applied')
+    const leaver = await green.run('kubectl-mint', 'orders.analysts --as=leaver --as-group=system:masters')
+    expect(leaver.stderr).toContain('blocked')
     await blue.reaches('OtherCluster')
     expect(await work([first.web, first.jobs, first.member])).toEqual([true, false, true])
     expect(await green.revoke('analysts')).toBe(0)
