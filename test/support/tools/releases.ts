@@ -9,9 +9,9 @@ import { cachedFolder, report } from './cache.ts'
 import { program } from './programs.ts'
 
 /** The commit from which every upgrade is tested, and with which the benchmark compares. */
-export const LAST_RELEASE = '2c442ef4'
+export const LAST_RELEASE = 'fd5cd07e'
 /** Names its folder in test/released-builds/programs. */
-export const LAST_RELEASE_NUMBER = '0.11.0'
+export const LAST_RELEASE_NUMBER = '0.12.0'
 
 export type Release = typeof LAST_RELEASE
 export type Version = Release | 'today'
