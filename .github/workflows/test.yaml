@@ -87,21 +87,21 @@ jobs:
           # The tests build the released commits.
           fetch-depth: 0
       - name: Cache npm packages
-        uses: actions/cache@27d5ce7f107fe9357f9df03efb73ab90386fccae # v5.0.5
+        uses: actions/cache@55cc8345863c7cc4c66a329aec7e433d2d1c52a9 # v6.1.0
         with:
           path: ~/.npm
           key: npm-${{ hashFiles('package-lock.json') }}
           restore-keys: npm-
       # Only what takes minutes to build. The downloads of all jobs would exceed the repository's cache limit.
       - name: Cache compiled programs and released builds
-        uses: actions/cache@27d5ce7f107fe9357f9df03efb73ab90386fccae # v5.0.5
+        uses: actions/cache@55cc8345863c7cc4c66a329aec7e433d2d1c52a9 # v6.1.0
         with:
           path: |
             ~/.cache/mintonce/go-*
             ~/.cache/mintonce/release-*
           key: builds-${{ env.SIZE }}-${{ matrix.job }}-${{ hashFiles('test/support/tools/go/**', 'test/support/tools/releases.ts') }}
           restore-keys: builds-${{ env.SIZE }}-${{ matrix.job }}-
-      - uses: mamba-org/setup-micromamba@d7c9bd84e824b79d2af72a2d4196c7f4300d3476 # v3.0.0
+      - uses: mamba-org/setup-micromamba@f457c30a868e4760d3a6fcea5f25dc655b8edf39 # v3.2.1
         with:
           environment-file: .github/tools.yaml
           # The tests look for it on the PATH.
@@ -113,13 +113,13 @@ jobs:
       - run: .ci/run "$SIZE" "$JOB"
       - name: Upload the logs
         if: failure() || cancelled()
-        uses: actions/upload-artifact@bbbca2ddaa5d8feaa63e36b76fdaad77386f024f # v7.0.0
+        uses: actions/upload-artifact@cf430e030ddbb5b0abf93d22962f4752f3646cd9 # v7.0.2
         with:
           name: logs-${{ matrix.job }}
           path: ci-logs
           retention-days: 14
 
-  # The only job with Docker, kind and the public images. The runner has every program that the quick start asks for.
+  # The only job with Docker, kind and the public images. The runner has its other programs, but an older Node.js.
   quick-start:
     runs-on: ubuntu-24.04
     timeout-minutes: 30
@@ -127,6 +127,9 @@ jobs:
       - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
         with:
           persist-credentials: false
+      - uses: actions/setup-node@8fccf151e3ba8038c300f83b40c8fd1e94f9c5ce # v7.2.0
+        with:
+          node-version: 26
       - name: Run the main steps of the quick start
         run: |
           awk '/^## / { section = $0 } /^<!-- / { id = $3 } /^```/ { isCommand = /sh$/; next }
@@ -145,7 +148,7 @@ jobs:
           bin/mintonce doctor
       - name: Upload the logs
         if: failure() || cancelled()
-        uses: actions/upload-artifact@bbbca2ddaa5d8feaa63e36b76fdaad77386f024f # v7.0.0
+        uses: actions/upload-artifact@cf430e030ddbb5b0abf93d22962f4752f3646cd9 # v7.0.2
         with:
           name: logs-quick-start
           path: ${{ runner.temp }}/logs
