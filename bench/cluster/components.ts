@@ -80,13 +80,10 @@ async function connectController({ plane }: Host, name: ComponentName) {
 
 async function readContainer(folder: string, name: ComponentName) {
   const root = existsSync(join(folder, 'deploy')) ? folder : ROOT
-  const current = join(root, 'deploy', COMPONENTS[name].manifests, 'deployment.yaml')
-  // Release 0.11.0 has only the Deployment of a platform, whose admission port is removed below.
-  const file = existsSync(current) ? current : join(root, 'deploy/apiserver/deployment.yaml')
+  const file = join(root, 'deploy', COMPONENTS[name].manifests, 'deployment.yaml')
   const [manifest] = parseAllDocuments(await readFile(file, 'utf8'))
   const [{ command, args = [], env = [], resources }] = manifest?.toJS().spec.template.spec.containers ?? []
   const variables = Object.fromEntries(env.map(({ name, value }: Record<string, string>) => [name, value]))
-  delete variables.MINTONCE_ADMISSION_PORT
   const [nodeOptions = '', ...entryFlags] = await imageFlags()
   const [, ...program]: string[] = command ?? ['node', ...entryFlags, 'dist/node.js']
   return {

@@ -3,18 +3,21 @@ import { delimiter, dirname, join } from 'node:path'
 import { kubeconfig } from '../../test/support/network/kubeconfig-file.ts'
 import { command } from '../../test/support/processes/command.ts'
 import { ROOT } from '../../test/support/root.ts'
-import type { Build } from '../cluster/components.ts'
+import { buildRelease, LAST_RELEASE, type Version } from '../../test/support/tools/releases.ts'
 import { type Cluster, startCluster } from '../cluster/setup.ts'
 import type { Bench } from '../measure.ts'
+import { workFolder } from '../servers.ts'
 
 export const NAMESPACE = 'orders'
 
 export type Site = Awaited<ReturnType<typeof startSite>>
 
 /** The row creates `NAMESPACE`, because it chooses the address of the server. */
-export async function startSite(bench: Bench, build: Build) {
+export async function startSite(bench: Bench, version: Version) {
+  const clone = version === 'today' ? ROOT : await buildRelease(LAST_RELEASE)
+  const build = { folder: version === 'today' ? await workFolder(bench) : clone }
   bench.doing('starting the cluster')
-  const cluster = await startCluster(bench, 'this build', 1, { hasOneServer: true, auditsEveryone: true })
+  const cluster = await startCluster(bench, version, 1, { hasOneServer: true, auditsEveryone: true })
   await cluster.enforcePolicies()
   await cluster.start('mint', build)
   await cluster.start('operator', build)
@@ -22,7 +25,7 @@ export async function startSite(bench: Bench, build: Build) {
   const { url, caFile, folder, binaries } = cluster.plane
   const token = await createServiceAccount(cluster, 'caller', ['mintonce:mint', 'mintonce:view'])
   const env = {
-    PATH: [join(ROOT, 'bin'), dirname(binaries.kubectl), process.env.PATH].join(delimiter),
+    PATH: [join(clone, 'bin'), dirname(binaries.kubectl), process.env.PATH].join(delimiter),
     HOME: folder,
     TMPDIR: folder,
     // With this variable, Node parses all of its root certificates at startup.
@@ -37,7 +40,7 @@ export async function startSite(bench: Bench, build: Build) {
     server: cluster.serverOf(NAMESPACE),
     /** Of the ServiceAccount `default/caller`. */
     token,
-    /** Runs a kubectl plugin of this clone with that token. */
+    /** Runs a kubectl plugin of that version with that token. */
     runPlugin: (...args: string[]) => command(binaries.kubectl, [...args, '-n', NAMESPACE], { env }),
   }
 }

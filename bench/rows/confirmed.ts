@@ -1,4 +1,5 @@
-/** The time until the database has applied a change, beside Vault on the same work. Needs Linux. */
+/** The time until the database has applied a change, beside Vault or the last release on the same work. Needs Linux. */
+import { LAST_RELEASE, type Version } from '../../test/support/tools/releases.ts'
 import { createNamespace } from '../cluster/exemplar.ts'
 import { prepareMintonce } from '../confirmed/mintonce.ts'
 import { NAMESPACE, startSite } from '../confirmed/site.ts'
@@ -14,7 +15,6 @@ import {
 } from '../confirmed/work.ts'
 import type { Figure } from '../figures.ts'
 import { type Bench, field, inPairs, type Row } from '../measure.ts'
-import { workFolder } from '../servers.ts'
 
 const PLAN = { rounds: 31, warmUp: 5, pauseMs: PAUSE_MS }
 
@@ -27,9 +27,31 @@ async function compareWithStored(
   return { what, against: 'a stored mint', goal: 2, ...(await inPairs(bench, PLAN, sides)) }
 }
 
+const sizeOf = (bench: Bench) => (bench.isQuick ? 3 : 100)
+
+/** Times each kind of work on both systems. */
+async function compareSystems(bench: Bench, ours: System, baseline: System) {
+  const size = sizeOf(bench)
+  const compare = <Sample>(plan: typeof PLAN, time: (system: System) => Promise<Sample>) =>
+    inPairs(bench, plan, { ours: () => time(ours), baseline: () => time(baseline) })
+  const queries = await compare(PLAN, timeFirstQuery)
+  const commands = await compare({ ...PLAN, rounds: 21, warmUp: 2 }, (each) =>
+    timeMint(each.server, each.mintWithCommand),
+  )
+  const sessions = await compare(PLAN, timeEndOfSession)
+  const batches = await compare({ ...PLAN, rounds: 8, warmUp: 0 }, (each) => timeBatch(each, size))
+  return {
+    queries: { what: 'from a ServiceAccount token to the first query', ...queries },
+    sessions: { what: 'from a token and a revocation to the end of the session', ...sessions },
+    commands: { what: "from a token to a working password, with each system's command", ...commands },
+    mints: { what: `${size} working passwords for ${CALLERS} callers`, ...field(batches, 'mint') },
+    revocations: { what: `revoking those ${size}`, ...field(batches, 'revoke') },
+  }
+}
+
 export const confirmed: Row = async (bench) => {
-  const size = bench.isQuick ? 3 : 100
-  const site = await startSite(bench, { folder: await workFolder(bench) })
+  const size = sizeOf(bench)
+  const site = await startSite(bench, 'today')
   await createNamespace(site.cluster, NAMESPACE)
   const small = await prepareMintonce(bench, site, 2)
   const large = await prepareMintonce(bench, site, size)
@@ -37,32 +59,27 @@ export const confirmed: Row = async (bench) => {
   // Both systems have then served the same requests.
   await (await vault.mintMany(size)).revokeAll()
 
-  const compare = <Sample>(plan: typeof PLAN, time: (system: System) => Promise<Sample>) =>
-    inPairs(bench, plan, { ours: () => time(large), baseline: () => time(vault) })
-  const queries = await compare(PLAN, timeFirstQuery)
+  const { queries, sessions, commands, mints, revocations } = await compareSystems(bench, large, vault)
+  // The last round has revoked every password.
+  await large.mintMany(size)
   const stored = [await compareWithStored(bench, small), await compareWithStored(bench, large)]
-  const commands = await compare({ ...PLAN, rounds: 21, warmUp: 2 }, (each) =>
-    timeMint(each.server, each.mintWithCommand),
-  )
-  const sessions = await compare(PLAN, timeEndOfSession)
-  const batches = await compare({ ...PLAN, rounds: 8, warmUp: 0 }, (each) => timeBatch(each, size))
   const against = 'Vault'
   return [
-    { what: 'from a ServiceAccount token to the first query', against, goal: 1.8, ...queries },
-    { what: 'from a token and a revocation to the end of the session', against, goal: 2.5, ...sessions },
-    {
-      what: "from a token to a working password, with each system's command",
-      against,
-      goal: 0.6,
-      ...commands,
-    },
-    {
-      what: `${size} working passwords for ${CALLERS} callers`,
-      against,
-      goal: 1.6,
-      ...field(batches, 'mint'),
-    },
-    { what: `revoking those ${size}`, against: 'Vault, with one call', goal: 8, ...field(batches, 'revoke') },
+    { ...queries, against, goal: 1.8 },
+    { ...sessions, against, goal: 2.5 },
+    { ...commands, against, goal: 0.6 },
+    { ...mints, against, goal: 1.6 },
+    { ...revocations, against: 'Vault, with one call', goal: 8 },
     ...stored,
   ]
+}
+
+export const confirmedAgainstRelease: Row = async (bench) => {
+  async function prepare(version: Version): Promise<System> {
+    const site = await startSite(bench, version)
+    await createNamespace(site.cluster, NAMESPACE)
+    return prepareMintonce(bench, site, sizeOf(bench))
+  }
+  const figures = await compareSystems(bench, await prepare('today'), await prepare(LAST_RELEASE))
+  return Object.values(figures).map((each) => ({ ...each, against: `release ${LAST_RELEASE}`, goal: 1.1 }))
 }

@@ -1,11 +1,12 @@
 /** `kubectl revoke TEAM --everyone` for a large team, whose PostgreSQL server is a short distance away. Needs Linux. */
 import { EXIT } from '../../src/kubectl/exit-codes.ts'
 import { DEFAULT_WAIT } from '../../src/kubectl/flags.ts'
+import { LAST_RELEASE, type Version } from '../../test/support/tools/releases.ts'
 import { createNamespace } from '../cluster/exemplar.ts'
 import { NAMESPACE, startSite } from '../confirmed/site.ts'
-import type { Row } from '../measure.ts'
+import type { Line } from '../figures.ts'
+import type { Bench, Row } from '../measure.ts'
 import { startProxy } from '../neighbors/proxy.ts'
-import { workFolder } from '../servers.ts'
 import { createTeam } from './team.ts'
 
 const ROUND_TRIP_MS = 2
@@ -15,9 +16,13 @@ const OPEN_USERS = `
   SELECT FROM pg_authid user_ JOIN pg_auth_members ON member = user_.oid AND roleid = 'app'::regrole
   WHERE rolname <> 'mintonce' AND (rolcanlogin OR rolpassword IS NOT NULL)`
 
-export const everyone: Row = async (bench) => {
+export const everyone: Row = (bench) => measureBuild(bench, 'today')
+
+export const everyoneOfRelease: Row = (bench) => measureBuild(bench, LAST_RELEASE)
+
+async function measureBuild(bench: Bench, version: Version): Promise<readonly Line[]> {
   const size = bench.isQuick ? 2 : 1000
-  const { cluster, server, runPlugin } = await startSite(bench, { folder: await workFolder(bench) })
+  const { cluster, server, runPlugin } = await startSite(bench, version)
   const proxy = await startProxy(server.endpoint.port)
   bench.atEnd(proxy.stop)
   await createNamespace(cluster, NAMESPACE, proxy.port)

@@ -4,10 +4,10 @@ import { sets } from './account-sets.ts'
 import { admission } from './admission.ts'
 import { check } from './check.ts'
 import { cluster } from './cluster.ts'
-import { confirmed } from './confirmed.ts'
+import { confirmed, confirmedAgainstRelease } from './confirmed.ts'
 import { direct } from './direct.ts'
 import { distantPooler } from './distant-pooler.ts'
-import { everyone } from './everyone.ts'
+import { everyone, everyoneOfRelease } from './everyone.ts'
 import { convert, expiry, list, sweep } from './fleet.ts'
 import { formats } from './formats.ts'
 import { idle } from './idle.ts'
@@ -35,7 +35,9 @@ export const IN_PODS: Readonly<Record<string, Row>> = { standalone, wait, sets, 
 /** These run in this order. The later ones fill the control plane that they share. */
 export const IN_PROCESSES: Readonly<Record<string, Row>> = {
   confirmed,
+  'confirmed-release': confirmedAgainstRelease,
   everyone,
+  'everyone-release': everyoneOfRelease,
   start,
   direct,
   formats,

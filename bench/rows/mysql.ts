@@ -32,33 +32,35 @@ const CHECKED_SETS = 20
 const EXEMPLAR = 'set0'
 const TEAM = { name: 'analysts', privileges: ['SELECT'] }
 
-type Open = (endpoint: Endpoint) => Database
+const TODAY = { openDatabase, createPool }
+type Build = typeof TODAY
 
 export const mysql: Row = async (bench) => {
-  const openReleased = await importRelease(bench)
+  const released = await importRelease(bench)
   const figures: Figure[] = []
-  for (const engine of ENGINES) figures.push(await measure(bench, engine, openReleased))
+  for (const engine of ENGINES) figures.push(await measure(bench, engine, released))
   return figures
 }
 
 /** The folder of a release has no packages, so a copy of its sources uses this build's drivers. */
-async function importRelease({ atEnd }: Bench): Promise<Open> {
+async function importRelease({ atEnd }: Bench): Promise<Build> {
   const release = await buildRelease(LAST_RELEASE)
   const { path, remove } = await mkdtempDisposable(join(tmpdir(), 'mintonce-bench.'))
   atEnd(remove)
   for (const name of ['src', 'package.json'])
     await cp(join(release, name), join(path, name), { recursive: true })
   await symlink(join(ROOT, 'node_modules'), join(path, 'node_modules'))
-  return (await import(join(path, 'src/controllers/operator/connections/open-database.ts'))).openDatabase
+  const load = (file: string) => import(join(path, 'src/controllers/operator/connections', file))
+  return { ...(await load('open-database.ts')), ...(await load('pool.ts')) }
 }
 
-async function measure(bench: Bench, engine: (typeof ENGINES)[number], openReleased: Open): Promise<Figure> {
+async function measure(bench: Bench, engine: (typeof ENGINES)[number], released: Build): Promise<Figure> {
   bench.doing(`seeding ${engine.name}`)
   const server = await engine.start()
   bench.atEnd(server.stop)
   const sets = numbered('set', bench.isQuick ? 3 : 100)
   const password = await mintPassword(server.endpoint)
-  const exemplar = openReleased(server.endpoint)
+  const exemplar = released.openDatabase(server.endpoint)
   await check(exemplar, EXEMPLAR, password).finally(exemplar.close)
   await copyExemplar(server, engine.accounts, sets.slice(1))
 
@@ -66,8 +68,11 @@ async function measure(bench: Bench, engine: (typeof ENGINES)[number], openRelea
   const pid = Number(await readFile(String(file), 'utf8'))
   const readCpuMs = () => Number(readProcess(pid)?.cpuMs)
 
-  function startSide(open: Open) {
-    const checked = sets.slice(0, CHECKED_SETS).map((set) => ({ set, database: open(server.endpoint) }))
+  function startSide(build: Build) {
+    const pool = build.createPool()
+    const checked = sets
+      .slice(0, CHECKED_SETS)
+      .map((set) => ({ set, database: build.openDatabase(server.endpoint, { pool }) }))
     for (const { database } of checked) bench.atEnd(database.close)
     return async () => {
       const before = readCpuMs()
@@ -76,11 +81,7 @@ async function measure(bench: Bench, engine: (typeof ENGINES)[number], openRelea
     }
   }
 
-  const pool = createPool()
-  const sides = {
-    ours: startSide((endpoint) => openDatabase(endpoint, { pool })),
-    baseline: startSide(openReleased),
-  }
+  const sides = { ours: startSide(TODAY), baseline: startSide(released) }
   const users = sets.length * listUsers(EXEMPLAR, password).length
   return {
     what: `CPU time of ${engine.name} for one check of an AccountSet, among ${users} users`,

@@ -44,7 +44,7 @@ export const slots: Row = async (bench) => {
 
   async function measureAll(): Promise<readonly Figure[]> {
     await createTeam(bench, place, NAMESPACE, size)
-    // First, while both services are equally warm. Release 0.11.0 does not check for a block.
+    // First, while both services are equally warm.
     const ordinary = await inPairs(
       bench,
       { rounds: 201, warmUp: 20, pauseMs: 200 },
@@ -57,7 +57,7 @@ export const slots: Row = async (bench) => {
     )
     return [
       {
-        what: `an ordinary mint with its check for a block, among ${size} people`,
+        what: `an ordinary mint, among ${size} people`,
         against: `release ${LAST_RELEASE}`,
         goal: 1.05,
         ...ordinary,
