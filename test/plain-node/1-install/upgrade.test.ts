@@ -14,6 +14,7 @@ import type { Anything } from '../../support/kube.ts'
 import { apply, get, kubectl, patch, retry, rolledOut } from '../../support/node/cluster.ts'
 import { IMAGES } from '../../support/node/images.ts'
 import { accepts } from '../../support/passwords/verify.ts'
+import { succeed } from '../../support/processes/command.ts'
 import { sized, timeFor } from '../../support/soak.ts'
 import { buildRelease, LAST_RELEASE } from '../../support/tools/releases.ts'
 import { hostOf, query, uriOf } from '../session.ts'
@@ -116,8 +117,10 @@ const listRejectedLogins = async () => (await kubectl('-n db logs orders-0')).ma
 describe.runIf(process.env.TEST_IMAGE === IMAGES.mintonce)('an upgrade from the last release', () => {
   beforeAll(async () => {
     clones = await installLastRelease()
-    await kubectl('apply -f', join(await buildRelease(LAST_RELEASE), 'examples/getting-started'))
-    const stringData = { username: 'postgres', password: newPassword() }
+    const example = join(await buildRelease(LAST_RELEASE), 'examples/getting-started')
+    await kubectl('apply -f', example)
+    await succeed('sh', [join(example, 'create-certificate.sh')])
+    const stringData = { username: 'mintonce', password: newPassword() }
     const metadata = { name: 'orders-admin', namespace: 'db' }
     await apply([{ apiVersion: 'v1', kind: 'Secret', metadata, stringData }])
     await apply([...BUSY, IDLE].map(accountSecret))
