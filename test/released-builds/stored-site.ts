@@ -1,4 +1,4 @@
-/** Restores one server's AccountSet of format 10 or later, with its users and the Logins in the namespace `shop`. */
+/** Restores one server's AccountSets of format 10 or later, with their users and the Logins in the namespace `shop`. */
 import { expect } from 'vitest'
 import type { DatabaseServer } from '../support/databases/server.ts'
 import { collectionOf, loaderOf } from '../support/fixtures.ts'
@@ -15,8 +15,10 @@ import {
   type StoredServer,
 } from './stored-server.ts'
 
-/** A server with its AccountSet, which has the port of this test's server. */
+/** A server with its AccountSets, which have the port of this test's server. */
 export interface StoredSite {
+  readonly sets: readonly Anything[]
+  /** The first of them. */
   readonly set: Anything
   readonly server: StoredServer
   /** The Logins that use its accounts. */
@@ -41,8 +43,9 @@ export async function restoreSite(
   const { port } = server.endpoint
   const withPort = (value: object) => JSON.parse(replacePort(JSON.stringify(value), stored.port, port))
 
-  const [set] = await loadSets(admin, withPort(stored))
-  await createAdminSecret(admin, set, server)
+  const sets = await loadSets(admin, withPort(stored))
+  for (const each of sets) await createAdminSecret(admin, each, server)
+  const [set] = sets
 
   const load = loaderOf(admin)
   const own = logins.filter(({ login }) =>
@@ -52,7 +55,7 @@ export async function restoreSite(
     await load(login)
     await load(replacePortInSecret(withPort(loginSecret), stored.port, port))
   }
-  return { set, server: await observe(server), loginNames: own.map(({ login }) => login.metadata.name) }
+  return { sets, set, server: await observe(server), loginNames: own.map(({ login }) => login.metadata.name) }
 }
 
 export const findSiteOf = (sites: readonly StoredSite[], loginName: string): StoredSite =>

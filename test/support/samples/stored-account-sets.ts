@@ -48,7 +48,14 @@ export const withoutMessages = (value: object) =>
 
 /** No Secret of a test has this version. */
 const EARLIER_VERSION = '1'
-const VERSION_FIELDS = ['secretVersion', 'appliedVersions', 'uncheckedVersions', 'staleVersions']
+const VERSION_FIELDS = [
+  'secretVersion',
+  'appliedVersions',
+  'uncheckedVersions',
+  'staleVersions',
+  'endedByDeletionVersions',
+  'versions',
+]
 
 interface Loadable {
   readonly sets: readonly Anything[]
