@@ -26,4 +26,4 @@ expect 1 '' mintonce import -n tenant-acme --engine postgresql --admin-secret ab
   --strategy new --strategy app=keep --strategy report=skip --accept sessions:app --admin-auth token \
   --app-name report=reports --pooler-auth-user pgbouncer --tunnel-service relay --tunnel-port 5432 "${cluster[@]}"
 expect 2 '^$' mintonce rotate-admin "${cluster[@]}"
-expect 1 '' mintonce rotate-admin absent -n tenant-acme --allow-superuser --no-tunnel "${cluster[@]}"
+expect 1 '' mintonce rotate-admin absent -n tenant-acme --allow-superuser --force --no-tunnel "${cluster[@]}"

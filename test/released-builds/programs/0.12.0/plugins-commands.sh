@@ -4,7 +4,10 @@ lives() { shows "(.expiresAt | fromdate) - (.at | fromdate) == $1"; }
 
 expect 0 "^username: web${NL}password: $PASSWORD${NL}issuedAt: $TIME${NL}expiresAt: $TIME$" kubectl mint orders.web --ttl 1h
 lives 3600
+expect 0 '' kubectl mint orders.web --ttl 3d
+lives 259200
 expect 2 '^$' kubectl mint orders.web --ttl 9s
+expect 2 '^$' kubectl mint orders.web --
 
 # The command gets the credentials and decides the exit code. Then the password is revoked.
 expect 42 "^web web $PASSWORD$" kubectl mint orders.web --ttl 1h30m -- \

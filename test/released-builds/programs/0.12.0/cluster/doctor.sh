@@ -10,4 +10,5 @@ holds '["kubernetes", "aggregation", "front-proxy", "network", "installation"] -
 expect 0 '' kubectl annotate --overwrite secret web.account credentials.cozystack.io/format=rot13
 expect 1 '' doctor --namespace "$NAMESPACE" --output json
 holds '.findings | map(select(.level == "error") | [.check, (.object | contains("web.account")), .problem != "", .remedy != ""]) == [["accounts", true, true, true]]'
+holds 'all(.findings[] | select(.level == "error"); .reason | type == "string")'
 expect 2 '^$' doctor -o yaml

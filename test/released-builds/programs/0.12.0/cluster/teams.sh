@@ -24,10 +24,10 @@ spec:
     clientTLS: {mode: verify-full, caSecret: ca}
   accounts:
     - {name: web, access: owner, deliverTo: shop/orders, dualPassword: true}
-    - {name: jane, access: write, requireReason: true}
+    - {name: jane, access: write, requireReason: true, notAfter: "2126-06-28T17:00:00+02:00"}
   teams:
     - {name: analysts, maxTTL: 8h, access: read, requireReason: true}
-    - {name: editors, maxTTL: 1h, memberOf: [app], privileges: [SELECT]}
+    - {name: editors, maxTTL: 3d, notAfter: "2126-06-28T15:00:00Z", memberOf: [app], privileges: [SELECT]}
 ---
 apiVersion: delivery.credentials.cozystack.io/v1alpha1
 kind: Login
@@ -54,7 +54,14 @@ holds '.items[1] | .type == "Opaque" and .data.password == null and .metadata.la
   (.metadata.annotations | with_entries(.key |= ltrimstr("credentials.cozystack.io/")) | [."team-owner", ."team-format", .format, ."tls-mode"])
   == [env.NAMESPACE + "/orders", "caching_sha2_password", null, "verify-full"]'
 holds '.items[2].metadata.annotations | has("delivery.credentials.cozystack.io/dual-password")'
-holds '.items[3].spec | [.requireReason, .tls.mode, .address] == [true, "verify-full", "mysql://127.0.0.1:1/app"] and (.tls | has("ca"))'
+holds '.items[3].spec | [.requireReason, .tls.mode, .address] == [true, "verify-full", "mysql://127.0.0.1:1/app"] and (.tls | has("ca"))
+  and (.notAfter | fromdate) == ("2126-06-28T15:00:00Z" | fromdate)'
+
+# A risky edit needs a new value of the annotation.
+edit_server() { kubectl patch accountset orders --dry-run=server --type=merge -p "{\"metadata\": {${2:-}}, \"spec\": {\"server\": {$1}}}"; }
+expect 1 '' edit_server '"clientTLS": {"mode": "unspecified", "caSecret": null}'
+expect 0 '' edit_server '"clientTLS": {"mode": "unspecified", "caSecret": null}' '"annotations": {"credentials.cozystack.io/confirm": "no-tls"}'
+expect 0 '' edit_server '"host": "localhost", "replicas": []'
 
 # A member needs only the team's name in a Role.
 expect 0 '' kubectl create -f - < <(sed 's/, namespace: db//' "$RELEASED/examples/account-sets/team-rbac.yaml")
@@ -67,6 +74,15 @@ metrics=$out
 expect 0 '' grep -F "mintonce_accountset_unapplied_people{namespace=\"$NAMESPACE\",accountset=\"orders\",team=\"analysts\"} " <<<"$metrics"
 expect 0 '' kubectl get events -o json
 holds 'any(.items[]; .reason == "CredentialIssued" and (.message | endswith(", with the reason \"INC-2041\"")))'
+
+# An access review.
+expect 0 '' kubectl revoke --person leaver@example.org --block --reason "left the company"
+expect 0 '' kubectl get clusterrole mintonce:review
+expect 0 '' mintonce access -n "$NAMESPACE" -o json
+holds '.isComplete and (.passwords | map([.person, .state, .access])) == [["maria@example.org", "MayWork", "read"]]'
+holds '(.blocks | map(.person)) == ["leaver@example.org"] and (.endDates | length) == 2 and (.grants | length) > 0'
+expect 0 'maria@example.org' mintonce access -A --person maria@example.org -o csv
+expect 2 '^$' mintonce access -o yaml
 
 kill $operator
 wait $operator
