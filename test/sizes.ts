@@ -69,7 +69,7 @@ export const LONGEST_FILES: readonly string[] = [
   'engines/remedies',
   'released-builds/stored-data/formats-3-to-7',
   'released-builds/stored-data/formats-8-and-9',
-  'released-builds/upgrading/from-0.11.0',
+  'released-builds/upgrading/from-0.12.0',
   'control-plane/contract-bundle',
   'control-plane/availability/outcomes/single-events',
   'control-plane/availability/outcomes/pairs',

@@ -1,7 +1,6 @@
-/** The admission policies for edits of an AccountSet through an upgrade from 0.11.0 and back, on a real API server. */
+/** The admission policy for edits of an AccountSet through an upgrade from 0.12.0 and back, on a real API server. */
 import { join } from 'node:path'
 import { afterEach, beforeEach, expect, test, vi } from 'vitest'
-import { examine } from '../../../src/cli/doctor/doctor.ts'
 import { ACCOUNT_SET_API_VERSION } from '../../../src/k8s/crds/account-set.ts'
 import { confirmation } from '../../support/control-plane/confirmation.ts'
 import { definitionsAreServed } from '../../support/control-plane/established.ts'
@@ -13,8 +12,11 @@ import { folderOf } from '../builds.ts'
 vi.setConfig({ testTimeout: 300_000 })
 const SOON = { timeout: 60_000, interval: 250 }
 
-const LABELS = { plain: {}, labeled: { 'credentials.cozystack.io/protected': 'true' } }
-type Name = keyof typeof LABELS
+const EDITS = {
+  removeEntry: { accounts: [{ name: 'guest', access: 'read' }] },
+  renameSecret: { server: { adminSecret: 'admin-7f9c2' } },
+  setHost: { server: { host: 'orders' } },
+}
 
 let plane: ControlPlane
 beforeEach(async () => {
@@ -25,67 +27,63 @@ beforeEach(async () => {
 }, 300_000)
 afterEach(() => plane?.stop())
 
-const accountSet = (name: Name) => ({
+const ACCOUNT_SET = {
   apiVersion: ACCOUNT_SET_API_VERSION,
   kind: 'AccountSet',
-  metadata: { name, namespace: 'db', labels: LABELS[name] },
+  metadata: { name: 'orders', namespace: 'db' },
   spec: {
     server: { engine: 'postgresql', adminSecret: 'admin' },
-    accounts: [{ name: 'web', access: 'read', deliverTo: 'shop/orders' }],
+    accounts: [{ name: 'web', access: 'read', deliverTo: 'shop/orders' }, ...EDITS.removeEntry.accounts],
   },
-})
+}
 
-/** Tries to write out a TLS mode, as the way back does, and returns the policy that objects. */
-async function tryEdit(name: Name, metadata = {}): Promise<string> {
-  const patch = JSON.stringify({ metadata, spec: { server: { clientTLS: { mode: 'verify-full' } } } })
-  const args = ['-n', 'db', 'patch', 'accountset', name, '--dry-run=server', '--type=merge', '-p', patch]
-  const { code, stderr } = await plane.kubectl(args)
-  const [policy] = /mintonce-(risky-edits|protected)/.exec(stderr) ?? [stderr]
-  return `${code === 0 ? 'accepted' : 'denied'} ${policy}`.trim()
+function patchWith(spec: object, metadata = {}): readonly string[] {
+  return [
+    '-n',
+    'db',
+    'patch',
+    'accountset',
+    'orders',
+    '--type=merge',
+    '-p',
+    JSON.stringify({ metadata, spec }),
+  ]
+}
+
+/** Returns the edits that the policy denies. */
+async function listDenied(metadata?: object): Promise<readonly string[]> {
+  const denied: string[] = []
+  for (const [name, spec] of Object.entries(EDITS)) {
+    const { code, stderr } = await plane.kubectl([...patchWith(spec, metadata), '--dry-run=server'])
+    if (code !== 0) denied.push(stderr.includes('mintonce-risky-edits') ? name : stderr)
+  }
+  return denied
 }
 
 /** A policy takes a moment to come into force. */
-const expectEdit = (name: Name, metadata?: object) => expect.poll(() => tryEdit(name, metadata), SOON)
-
-/** Without a mint service in the cluster, only `doctor --production` checks these policies. */
-async function findObsoletePolicies() {
-  const findings = await examine(plane.adminFetch, 'db', { isProduction: true })
-  return findings.filter(({ reason }) => reason === 'PolicyLeftOver')
-}
+const expectDenied = (edits: readonly (keyof typeof EDITS)[], metadata?: object) =>
+  expect.poll(() => listDenied(metadata), SOON).toEqual(edits)
 
 test.for([[], ['--server-side']].map((flags) => ({ flags })))(
   'with kubectl apply $flags',
   async ({ flags }) => {
     const install = (version: Version) =>
       succeed(plane, ['apply', ...flags, '-k', join(folderOf(version), 'deploy/operator')])
-    async function expectReleasedPolicies(): Promise<void> {
-      await expectEdit('plain').toBe('accepted mintonce-risky-edits')
-      await expectEdit('labeled', confirmation()).toBe('denied mintonce-protected')
-    }
 
     await install(LAST_RELEASE)
     await definitionsAreServed(plane)
-    await plane.apply([accountSet('plain'), accountSet('labeled')])
-    await expectReleasedPolicies()
+    await plane.apply([ACCOUNT_SET])
+    await expectDenied(['setHost'])
 
     await install('today')
-    await expectEdit('plain').toBe('denied mintonce-risky-edits')
-    await expectEdit('plain', confirmation()).toBe('accepted')
-    await expectEdit('labeled', confirmation()).toBe('denied mintonce-protected')
+    await expectDenied(['removeEntry', 'renameSecret', 'setHost'])
+    await expectDenied([], confirmation())
 
-    const [obsolete] = await findObsoletePolicies()
-    expect(obsolete?.remedy).toMatch(/^kubectl delete /)
-    await succeed(plane, obsolete?.remedy?.split(' ').slice(1) ?? [])
-    expect(await findObsoletePolicies()).toEqual([])
-    await expectEdit('labeled', confirmation()).toBe('accepted')
-    await expectEdit('labeled').toBe('denied mintonce-risky-edits')
+    // The upgrade step for an admin Secret with a generated name.
+    await succeed(plane, patchWith(EDITS.setHost, confirmation()))
+    await expectDenied(['removeEntry'])
 
-    // The manifests of 0.11.0 restore both of its policies, and leave the warning about deletions in place.
     await install(LAST_RELEASE)
-    await expectReleasedPolicies()
-    expect(await plane.kubectl(['-n', 'db', 'delete', 'accountsets', '--all'])).toMatchObject({
-      code: 0,
-      stderr: expect.stringContaining('They keep working'),
-    })
+    await expectDenied([])
   },
 )

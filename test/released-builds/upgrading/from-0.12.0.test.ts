@@ -1,6 +1,6 @@
 /**
- * Follows docs/installation/upgrading.md from 0.11.0 and back, with PostgreSQL and MariaDB. Jobs hold slots and a rotation
- * waits for a session throughout. Before the rollback, the new version leaves Logins in states that 0.11.0 must continue.
+ * Follows docs/installation/upgrading.md from 0.12.0 and back, with PostgreSQL and MariaDB. Jobs hold slots and a rotation
+ * waits for a session throughout. Before the rollback, the new version leaves Logins in states that 0.12.0 must continue.
  * The tests build on each other.
  */
 import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest'
@@ -9,6 +9,7 @@ import { startPostgresql } from '../../support/databases/postgresql.ts'
 import { LAST_RELEASE } from '../../support/tools/releases.ts'
 import { observe } from '../stored-server.ts'
 import { type Cluster, startCluster } from './cluster.ts'
+import { addSchedule, expectOverlapUnblocksSchedule, expectStillDelivered } from './schedule.ts'
 import {
   expectStillWaiting,
   expectTimeoutEndsWait,
@@ -47,7 +48,7 @@ import {
 // One test may apply all manifests and restart all three components.
 vi.setConfig({ testTimeout: 600_000 })
 
-const ON_POSTGRESQL = ['locked', 'leaked', 'reverted', 'overruled', 'waiting'] as const
+const ON_POSTGRESQL = ['locked', 'leaked', 'reverted', 'overruled', 'waiting', 'scheduled'] as const
 /** Its jobs run one after another, and so reuse one slot. */
 const BATCH_IDENTITY = 'batch'
 
@@ -90,11 +91,12 @@ async function reuseSlot(): Promise<void> {
   }
 }
 
-test('0.11.0 serves applications, team members and jobs, and starts a rotation', async () => {
+test('0.12.0 serves applications, team members and jobs, and starts a rotation', async () => {
   await cluster.installRelease()
   await onEachSite(deploy)
   applications = await addApplications(postgresql, ON_POSTGRESQL)
   wait = await startSessionWait(applications.waiting)
+  await addSchedule(applications.scheduled)
   slots = await holdSlots()
   await reuseSlot()
   expect(await cluster.run('kubectl -n db get secrets -o json')).toContain('\\"replaced\\":')
@@ -107,6 +109,8 @@ describe('the upgrade', () => {
   test('revoking and minting work', () => onEachSite(revokeAndMint))
   test('a rotation works', () => onEachSite(rotate))
   test('the wait for a session continues', () => expectStillWaiting(wait))
+  test('a schedule without readers needs an overlap', () =>
+    expectOverlapUnblocksSchedule(applications.scheduled))
 
   test('the jobs keep their slots until they release them, and the next jobs reuse the users', async () => {
     const earlier = slots
@@ -119,7 +123,7 @@ describe('the upgrade', () => {
 })
 
 describe('the new version records', () => {
-  test('more ids that leave the history of a slot, and keeps those that 0.11.0 recorded', async () => {
+  test('more ids that leave the history of a slot, and keeps those that 0.12.0 recorded', async () => {
     await reuseSlot()
     await expectIdsKnown(formerSlots)
   })
@@ -138,6 +142,7 @@ describe('the rollback', () => {
   test('a restored password stays revoked', () => onEachSite(expectStale))
   test('revoking and minting work', () => onEachSite(revokeAndMint))
   test('a rotation works', () => onEachSite(rotate))
+  test('the Login with an overlap keeps its password', () => expectStillDelivered(applications.scheduled))
   test('a deliberate lockout continues', () => expectLockedOut(applications.locked))
   test('a delivery that a second revocation has stopped stays stopped', () =>
     expectLockedOut(applications.overruled))
