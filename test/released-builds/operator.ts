@@ -39,21 +39,12 @@ interface Options {
 
 export type Operator = Awaited<ReturnType<typeof startOperator>>
 
-/** The last release drops these fields whenever it writes a status, and the current version adds them again. */
-const NEW_FIELDS = ['cluster', 'adminUserId', 'inheritedClientTLS', 'needsClientTLS']
-/** The same holds for this part of the message of Ready. */
-const TLS_NOTICE = /\. Clients are not told to use TLS.*?#enabling-tls-for-a-running-application/
-function knownToBoth(status: object = {}): unknown {
-  const known = Object.entries(status).filter(([name]) => !NEW_FIELDS.includes(name))
-  return JSON.parse(JSON.stringify(Object.fromEntries(known)).replace(TLS_NOTICE, ''))
-}
-
 async function changesStatus(admin: Admin, request: Request): Promise<boolean> {
   const { pathname } = new URL(request.url)
   if (request.method !== 'PUT' || !pathname.endsWith('/status')) return false
   const before: Anything = await admin.get(pathname).catch(() => ({}))
   const after: Anything = await request.clone().json()
-  return !isDeepStrictEqual(knownToBoth(before.status), knownToBoth(after.status))
+  return !isDeepStrictEqual(before.status, after.status)
 }
 
 /** Whether the request only notes a Login on a Secret, which today's operator does once for each stored password. */

@@ -2,13 +2,13 @@
  * Applications with and without TLS keep logging in the same way through an upgrade from the last release, the loss of their
  * account Secrets, and the way back. The operator verifies the servers throughout. The tests build on each other.
  */
-import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest'
+import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { scratchFolder } from '../../../dev/release/common.ts'
 import { ACCOUNT_SET_LABEL } from '../../../src/core/labels.ts'
+import { confirmation } from '../../support/control-plane/confirmation.ts'
 import type { Anything } from '../../support/kube.ts'
 import { apply, get, kubectl, patch, retry, rolledOut } from '../../support/node/cluster.ts'
 import { IMAGES } from '../../support/node/images.ts'
-import { open } from '../../support/node/install.ts'
 import { timeFor } from '../../support/soak.ts'
 import { withoutMintonce, withoutOperator } from '../states.ts'
 import { type Clones, installLastRelease, untilRunning } from './last-release.ts'
@@ -36,8 +36,8 @@ const onEachEngine = (
 
 const PLAIN = onEachEngine('plain', 'plaintext')
 const EXPLICIT = onEachEngine('explicit', 'encrypted', 'verify-full')
-/** The AccountSets of `PLAIN`, but with users that the new version creates. */
-const INHERITING = onEachEngine('new', 'encrypted')
+/** The AccountSets of `PLAIN`, but their users have never had a password without TLS. */
+const INHERITING = onEachEngine('inheriting', 'encrypted')
 
 const running: Application[] = []
 let scratch: Awaited<ReturnType<typeof scratchFolder>>
@@ -115,7 +115,11 @@ describe.runIf(process.env.TEST_IMAGE === IMAGES.mintonce)(
       scratch = await scratchFolder()
       clones = await installLastRelease()
       await startServers(scratch.path)
-      await deploy([...PLAIN, ...EXPLICIT])
+      await deploy([...onEachEngine('plain', 'plaintext', 'unspecified'), ...EXPLICIT, ...INHERITING])
+      // They then look like the AccountSets of versions in which clients inherited nothing.
+      const edit = { metadata: confirmation(), spec: { server: { clientTLS: null } } }
+      for (const { name } of PLAIN) await patch(`-n db accountset/${name}`, edit)
+      await expectDecisions()
     }, timeFor(900_000))
 
     afterAll(async () => {
@@ -134,11 +138,6 @@ describe.runIf(process.env.TEST_IMAGE === IMAGES.mintonce)(
       expect(before.filter(([name, uri]) => after[name] !== uri).map(([name]) => name)).toEqual([])
     })
 
-    test('new applications inherit it', async () => {
-      await deploy(INHERITING)
-      await expectDecisions()
-    })
-
     test('a rotation keeps it', () => rotate('after-the-upgrade'))
 
     test('losing every account Secret keeps it', () => expectNewPasswordsAfter(deleteAccountSecrets))
@@ -147,24 +146,16 @@ describe.runIf(process.env.TEST_IMAGE === IMAGES.mintonce)(
       await expectNewPasswordsAfter(async () => {
         await kubectl('-n db delete accountsets --all')
         await deleteAccountSecrets()
-        await apply(running.map(accountSetOf))
+        await apply([...PLAIN, ...EXPLICIT, ...INHERITING].map(accountSetOf))
       })
       await expectDecisions()
     })
 
     test('the way back keeps it, also through a rotation by the last release', async () => {
-      await apply(PLAIN.map((each) => accountSetOf({ ...each, clientTLS: { mode: 'unspecified' } })))
-      const changelog = await open('CHANGELOG.md')
-      onTestFinished(changelog.remove)
-      await changelog.run('#back-client-tls')
-      expect(await byName('-n db accountsets', ({ spec }) => spec.server.clientTLS)).toEqual({
-        ...forAll(running, { mode: 'verify-full' }),
-        ...forAll(PLAIN, undefined),
-      })
-
       await clones.released.run('#rollback-apply')
       await untilRunning(IMAGES.released)
       await rotate('after-the-rollback')
+      await expectDecisions()
     })
   },
 )

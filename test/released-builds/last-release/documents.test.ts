@@ -23,9 +23,6 @@ const API_DOCUMENTS = [
 /** These fields must stay, but their values may change. */
 const FREE = /\/(description|summary|info\/version)$/
 
-/** kube-apiserver omits this optional field of a discovery document too. */
-const RESOURCE_GROUP = /^\/resources\/credentials\/group=/
-
 const readYaml = (...path: readonly string[]): Anything => parse(readFileSync(join(...path), 'utf8'))
 
 function without(lines: readonly string[], others: readonly string[]): readonly string[] {
@@ -57,7 +54,7 @@ test('the API documents keep every field', async () => {
   async function read({ port }: typeof today, path: string): Promise<readonly string[]> {
     const response = await fetch(`http://127.0.0.1:${port}${path}`)
     expect(response.status).toBe(200)
-    return flatten(await response.json()).filter((line) => !RESOURCE_GROUP.test(line))
+    return flatten(await response.json())
   }
   for (const path of API_DOCUMENTS)
     expect.soft(without(await read(released, path), await read(today, path)), path).toEqual([])

@@ -1,4 +1,3 @@
-import { existsSync } from 'node:fs'
 import { readFile, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
@@ -16,9 +15,7 @@ const CERTIFICATE = 'certificate/mintonce-apiserver'
 
 /** For the network: in this copy of `deploy/`, the Service is a name for the loopback and a port there. Throws when it finds nothing to change. */
 export async function onLoopback(folder: string, port: number): Promise<void> {
-  const current = join(folder, 'deploy/standalone/service')
-  // Release 0.11.0 has these files in deploy/apiserver.
-  const service = existsSync(current) ? current : join(folder, 'deploy/apiserver')
+  const service = join(folder, 'deploy/standalone/service')
   await edit(join(service, 'api-service.yaml'), '    port: 443\n', `    port: ${port}\n`)
   const local = 'spec:\n  type: ExternalName\n  externalName: localhost\n  selector:\n'
   await edit(join(service, 'services.yaml'), 'spec:\n  selector:\n', local)

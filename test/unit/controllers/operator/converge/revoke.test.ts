@@ -280,7 +280,6 @@ describe('replicas', () => {
     const primary = Object.assign(serverInMemory(['jane']), { otherServers: 1 })
     const reconcile = (changes: Partial<Endpoint>) =>
       open({ primary: primary.connect }, {}, changes).reconcile(user('jane', LIVE))
-    // A mint service of 0.11.0 looks for this sentence.
     const warning = expect.stringContaining('Revoking a password does not terminate sessions on the others.')
     expect(await reconcile({})).toMatchObject({
       replicas: { unlisted: 1 },
@@ -295,7 +294,6 @@ describe('replicas', () => {
     const { reconcile } = open({ primary: primary.connect }, { standby: ['10.0.0.1'] }, { engine: 'mariadb' })
     expect(await reconcile(user('jane', REVOKED))).toMatchObject({
       replicas: { unreachable: expect.stringContaining('standby') },
-      // A Login controller of 0.11.0 looks for these words.
       results: [
         { state: 'Pending', staysLocked: true, message: expect.stringContaining('The user stays locked') },
       ],
