@@ -71,9 +71,8 @@ async function startMachine() {
     return async function exit(): Promise<void> {
       child.stdin.end('\n')
       const { code, stderr } = await result
-      // The team has no AccountSet, which today's plugin reports if it is the one that revokes.
-      const hasRevoked =
-        version === 'today' && stderr.includes('AccountSet tenant-acme/orders does not exist')
+      // The team has no AccountSet, which the plugin reports if it is the one that revokes.
+      const hasRevoked = stderr.includes('AccountSet tenant-acme/orders does not exist')
       expect(code, stderr).toBe(hasRevoked ? 8 : 0)
     }
   }
