@@ -40,6 +40,7 @@ import {
 type Site = StoredSite & { readonly stored: StoredEndedAccess }
 
 const LOGIN_SEEN = 'delivery.credentials.cozystack.io/login-seen'
+const TLS_CA = 'credentials.cozystack.io/tls-ca'
 const ALL_ENDED = Object.values(ENDED).flat()
 
 const getCluster = onDemand(startRealCluster)
@@ -113,10 +114,12 @@ beforeAll(async () => {
   const inThisCluster = (text: string) => text.replaceAll(clusterId, metadata.uid)
 
   for (const samples of storedEndedAccess) {
-    const stored = JSON.parse(inThisCluster(JSON.stringify(samples)))
+    const server = await servers[samples.engine]()
+    const stored = JSON.parse(inThisCluster(JSON.stringify(samples)), (key, value) =>
+      key === TLS_CA ? server.endpoint.tls.ca : value,
+    )
     const dump = join(plane.folder, `${samples.engine}.sql`)
     await writeFile(dump, inThisCluster(await readFile(dumpOf(samples), 'utf8')))
-    const server = await servers[samples.engine]()
     sites.push({
       ...(await restoreSite(admin, server, { stored, dump, logins: Object.values(logins) })),
       stored,
@@ -215,7 +218,8 @@ test("today's Login controller replaces a restored password once its Login is no
   for (const site of sites) {
     const name = `${nameOf(site.stored)}-restored`
     const restored = await readDelivered(name)
-    await changeRotation(cluster.admin, loginOf(name).login, { suspend: false })
+    // No workload reads the Secret here, which would block the rotation.
+    await changeRotation(cluster.admin, loginOf(name).login, { suspend: false, skipChecks: true })
     await deliver()
     await expect.poll(() => admits(site, restored), SOON).toBe(false)
   }

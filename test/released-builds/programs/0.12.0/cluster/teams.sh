@@ -75,13 +75,13 @@ expect 0 '' grep -F "mintonce_accountset_unapplied_people{namespace=\"$NAMESPACE
 expect 0 '' kubectl get events -o json
 holds 'any(.items[]; .reason == "CredentialIssued" and (.message | endswith(", with the reason \"INC-2041\"")))'
 
-# An access review.
-expect 0 '' kubectl revoke --person leaver@example.org --block --reason "left the company"
+# Without the server, a block is stored, but no revocation is confirmed, and an access review is incomplete.
+expect 8 '' kubectl revoke --wait=1s --person leaver@example.org --block --reason "left the company"
 expect 0 '' kubectl get clusterrole mintonce:review
-expect 0 '' mintonce access -n "$NAMESPACE" -o json
-holds '.isComplete and (.passwords | map([.person, .state, .access])) == [["maria@example.org", "MayWork", "read"]]'
+expect 1 '' mintonce access -n "$NAMESPACE" -o json
+holds '.isComplete == false and (.passwords | map([.person, .state, .access])) == [["maria@example.org", "MayWork", "read"]]'
 holds '(.blocks | map(.person)) == ["leaver@example.org"] and (.endDates | length) == 2 and (.grants | length) > 0'
-expect 0 'maria@example.org' mintonce access -A --person maria@example.org -o csv
+expect 1 'maria@example.org' mintonce access -A --person maria@example.org -o csv
 expect 2 '^$' mintonce access -o yaml
 
 kill $operator
