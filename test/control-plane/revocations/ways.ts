@@ -37,10 +37,7 @@ export interface Way {
   readonly name: string
   /** Whether it confirms the revocation before it ends. */
   readonly waits: boolean
-  /**
-   * Whether it may exit with 0 although the AccountSet leaves sessions open. A job closes its own sessions, and
-   * the last release's `rotate --leaked` only reports them.
-   */
+  /** Whether it may exit with 0 although the AccountSet leaves sessions open. A job closes its own sessions. */
   readonly toleratesSessions?: true
   readonly results: Readonly<Record<Knowledge, Report['result']>>
   /** Its entry in the AccountSet. */
@@ -209,7 +206,6 @@ const afterLeak = (
 ): Way => ({
   name,
   waits: true,
-  toleratesSessions: true,
   results: exits,
   entry: { list: 'accounts', name: entry, hasLogin: true },
   async prepare(site) {
@@ -285,7 +281,7 @@ export const WAYS: readonly Way[] = [
   afterLeak(
     'mintonce rotate --leaked of the last release',
     'old',
-    failing(1),
+    failing(1, { keepsSessions: 3, unlisted: 3 }),
     ({ cluster }) => cluster.releasedCli,
   ),
   withClient(

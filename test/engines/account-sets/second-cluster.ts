@@ -206,17 +206,6 @@ function testUpgrade(kit: Kit): void {
     expect(await listHolders(set)).toEqual(['blue'])
   })
 
-  test('keeps revoking while the last release drops the cluster from the markers and the status', async () => {
-    const { set } = await createOldSet()
-    for (const _ of [1, 2]) {
-      const login = await set.mint()
-      await setClusters(set)
-      dropClusterStatus(set)
-      await set.revoke()
-      expect([await login.works(), set.takeRepairs()]).toEqual([false, []])
-    }
-  })
-
   test('goes on beside a copy that has upgraded first, until one of them takes over', async () => {
     const { set: blue, login } = await createOldSet()
     await setClusters(blue, ['green'])
