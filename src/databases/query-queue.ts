@@ -7,7 +7,7 @@ import { QUERY_MS } from './driver.ts'
 import type { HostAndPort } from './endpoint.ts'
 import { isUnreachable, type Outage, type Rejection, withTimeout } from './errors.ts'
 
-/** The most queries in a batch. They share one timeout, and their results arrive together. */
+/** The most queries in a batch. Their callers get the results together. */
 const MAX_BATCH = 25
 
 export type Rows = readonly unknown[]
@@ -20,8 +20,11 @@ export interface Answers {
 
 /** Sends queries of type `Q` to one kind of server. */
 export interface Transport<Q> {
-  /** A rejection counts as the failure of the first query. */
-  readonly send: (batch: readonly Q[]) => Promise<Answers>
+  /**
+   * Calls `onAnswer` whenever the server has answered a statement, so that a slow server is not mistaken for a silent one.
+   * A rejection counts as the failure of the first query.
+   */
+  readonly send: (batch: readonly Q[], onAnswer: () => void) => Promise<Answers>
   /** Whether `next` may be in the same batch as `previous`. */
   readonly mayFollow: (previous: Q, next: Q) => boolean
 }
@@ -53,7 +56,7 @@ export function createQueryQueue<Q>(
   }
 
   async function sendBatch(batch: readonly Q[]): Promise<void> {
-    const { results, error } = await withTimeout(host, QUERY_MS, send(batch)).catch(
+    const { results, error } = await withTimeout(host, QUERY_MS, (onAnswer) => send(batch, onAnswer)).catch(
       (error: unknown): Answers => ({ results: [], error }),
     )
     const failure = error === undefined ? undefined : explain(error, batch)

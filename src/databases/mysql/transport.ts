@@ -1,5 +1,6 @@
 /** Sends a batch of statements as one text, which the server runs up to the first error. */
-import type { Connection } from 'mysql2'
+import type { Connection, Query } from 'mysql2'
+import { Outage } from '../errors.ts'
 import type { Rows, Transport } from '../query-queue.ts'
 
 export interface Statement {
@@ -15,6 +16,16 @@ interface Progress {
   readonly _resultIndex: number
 }
 
+/** Fails the connection if these private fields have changed, because statements that have run would be sent again. */
+function readCompleteResults(query: object): readonly Rows[] {
+  const { _rows, _resultIndex }: Partial<Progress> = query
+  if (Array.isArray(_rows) && typeof _resultIndex === 'number') return _rows.slice(0, _resultIndex)
+  throw new Outage(
+    'Unreachable',
+    'A statement has failed, and the installed version of mysql2 does not show which. Install the version that mintonce depends on.',
+  )
+}
+
 /** A procedure can return any number of results, which could not be told from those of the other statements. */
 const hasOneResult = ({ sql }: Statement): boolean => !sql.startsWith('CALL ')
 
@@ -24,17 +35,18 @@ export function createTransport(connection: Connection, sendsBatches: boolean): 
   const format = ({ sql, values }: Statement) =>
     values.length === 0 ? sql : connection.format(sql, [...values])
   return {
-    async send(batch) {
+    async send(batch, onAnswer) {
       const { promise, resolve } = Promise.withResolvers<[error: unknown, results: unknown]>()
-      const query: unknown = connection.query(batch.map(format).join(';\n'), (error, results) =>
+      // On a closed connection, there is no query.
+      const query: Query | undefined = connection.query(batch.map(format).join(';\n'), (error, results) =>
         resolve([error, results]),
       )
+      // Each result emits this event, even one without rows.
+      query?.on('fields', onAnswer)
       const [error, results] = await promise
       if (batch.length === 1) return error ? { results: [], error } : { results: [results as Rows] }
       if (!error) return { results: results as Rows[] }
-      // On a closed connection, there is no query.
-      const { _rows = [], _resultIndex } = (query ?? {}) as Partial<Progress>
-      return { results: _rows.slice(0, _resultIndex), error }
+      return { results: query ? readCompleteResults(query) : [], error }
     },
     mayFollow: (previous, next) => sendsBatches && hasOneResult(previous) && hasOneResult(next),
   }

@@ -86,6 +86,8 @@ export function createPipeline(client: Client, keepsPlans = false): SendBatch {
           connection.bind({ statement: prepare(connection, statement), values: parameters[index] }, true)
           connection.describe({ type: 'P' }, true)
           connection.execute({}, true)
+          // The server would otherwise hold its answers back until the last commit, and seem silent if its disk is slow.
+          if (statement.text.startsWith('COMMIT') && index < statements.length - 1) connection.flush()
         }
         connection.sync()
         connection.stream.uncork()

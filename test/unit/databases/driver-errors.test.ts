@@ -6,6 +6,7 @@ import pg from 'pg'
 import { expect, onTestFinished, test, vi } from 'vitest'
 import type { Endpoint } from '../../../src/databases/endpoint.ts'
 import { SERVERS } from '../../../src/databases/index.ts'
+import { openClient } from '../../../src/databases/mysql/client.ts'
 import { createScans } from '../../../src/databases/scans.ts'
 import { serve } from '../../support/network/loopback.ts'
 
@@ -21,7 +22,8 @@ function answer(sql: string, fields: object): readonly object[] {
   return [{ name: 'mintonce', adminUser: 'mintonce@%', rolname: 'jane', gid: 'g', database: 'd' }]
 }
 
-function fakeDrivers(fields: object): void {
+/** `command` is what mysql2 returns for a query. */
+function fakeDrivers(fields: object, command?: EventEmitter): void {
   const spies = [
     vi.spyOn(pg.Client.prototype, 'connect').mockResolvedValue(undefined as never),
     vi.spyOn(pg.Client.prototype, 'query').mockImplementation(async (query) => {
@@ -36,6 +38,7 @@ function fakeDrivers(fields: object): void {
       function query(sql: string, callback: (error: unknown, results?: unknown) => void) {
         const results = async () => sql.split(';\n').map((each) => answer(each, fields))
         results().then((all) => callback(null, all.length > 1 ? all : all[0]), callback)
+        return command
       }
       const connection = Object.assign(new EventEmitter(), { query, format: mysql2.format, end() {} })
       queueMicrotask(() => connection.emit('connect'))
@@ -84,3 +87,23 @@ test.each([
   expect(error).not.toContain(VERIFIER.slice(0, 6))
   expect(error).not.toContain(PASSWORD.slice(0, 6))
 })
+
+test.each([[{ _rows: [[]] }], [{ _resultIndex: 1 }], [{}]])(
+  'a failed batch ends the connection if mysql2 shows only %j of its progress',
+  async (progress) => {
+    fakeDrivers({ sqlState: 'HY000', errno: 1205 }, Object.assign(new EventEmitter(), progress))
+    const host = { host: '127.0.0.1', port: (await serve(() => undefined)).port }
+    const endpoint: Endpoint = {
+      engine: 'mysql',
+      ...host,
+      username: 'mintonce',
+      replicas: [],
+      tls: { mode: 'disable' },
+    }
+    const { query, close } = await openClient(endpoint, host, { sendsBatches: true })
+    onTestFinished(close)
+    const outcomes = await Promise.allSettled([query('has run'), query(VERIFIER), query('has not run')])
+    const reason = { reason: 'Unreachable', message: expect.stringContaining('mysql2') }
+    expect(outcomes).toMatchObject([{ reason }, { reason }, { reason }])
+  },
+)

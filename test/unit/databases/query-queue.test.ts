@@ -1,4 +1,5 @@
 import { expect, onTestFinished, test, vi } from 'vitest'
+import { sleep } from '../../../src/core/time-limit.ts'
 import { QUERY_MS } from '../../../src/databases/driver.ts'
 import { Outage, Rejection } from '../../../src/databases/errors.ts'
 import { type Answers, createQueryQueue } from '../../../src/databases/query-queue.ts'
@@ -71,6 +72,26 @@ test('a batch without an answer fails the waiting queries after one timeout', as
   await vi.advanceTimersByTimeAsync(QUERY_MS)
   const failed = { status: 'rejected', reason: expect.any(Outage) }
   expect([await outcomes, batches]).toEqual([[failed, failed], [['hangs']]])
+})
+
+test.each([
+  ['waits for as long as each answer arrives in time', 3, 'fulfilled'],
+  ['fails one timeout after its last answer', 2, 'rejected'],
+])('a slow batch %s', async (_, answered, status) => {
+  vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout'] })
+  onTestFinished(() => void vi.useRealTimers())
+  const sent = Promise.withResolvers<void>()
+  async function send(batch: readonly string[], onAnswer: () => void): Promise<Answers> {
+    sent.resolve()
+    for (let count = 0; count < answered; count++) await sleep(QUERY_MS - 1).then(onAnswer)
+    return answer(answered < batch.length ? ['hangs'] : batch)
+  }
+  const { run } = createQueryQueue(HOST, { send, mayFollow: () => true }, explain)
+  const onSettled = vi.fn()
+  void Promise.allSettled(['a', 'b', 'c'].map(run)).then(onSettled)
+  await sent.promise
+  await vi.advanceTimersByTimeAsync(2 * (QUERY_MS - 1) + QUERY_MS)
+  expect(onSettled.mock.lastCall).toMatchObject([[{ status }, { status }, { status }]])
 })
 
 test('preempted work gives up its waiting queries at the first rejection', async () => {
