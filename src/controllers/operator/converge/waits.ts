@@ -21,14 +21,19 @@ export interface Setbacks {
   peersSince?: Map<string, number>
 }
 
-/** Polls `isDone` with back-off, and returns false on timeout. `timeLeft` can end the wait earlier. */
+/**
+ * Polls `isDone` with back-off, and returns false on timeout. `timeLeft` can end the wait earlier. A poll may spend long
+ * behind other users' commits, so the time starts with the first answer, and only a poll that begins after it counts as late.
+ */
 export async function waitUntil(isDone: () => Promise<boolean>, timeLeft = () => WAIT_TIMEOUT_MS) {
-  const end = performance.now() + WAIT_TIMEOUT_MS
-  for (let pause = 2; !(await isDone()); pause = Math.min(pause * 2, MAX_PAUSE_MS)) {
-    if (timeLeft() <= 0 || performance.now() > end) return false
+  let end: number | undefined
+  for (let pause = 2; ; pause = Math.min(pause * 2, MAX_PAUSE_MS)) {
+    const askedAt = performance.now()
+    if (await isDone()) return true
+    end ??= performance.now() + WAIT_TIMEOUT_MS
+    if (askedAt >= Math.min(end, performance.now() + timeLeft())) return false
     await sleep(pause)
   }
-  return true
 }
 
 const isRecent = (time: number | undefined): time is number => isFresh(time, SETBACK_MS, performance.now())
