@@ -6,6 +6,7 @@ import type { UserResult } from '../../../src/databases/results.ts'
 import { SERVERS, startSmallPooler } from '../../support/databases/large-servers.ts'
 import { isAlive } from '../../support/databases/logins.ts'
 import type { Client, DatabaseServer, Replica } from '../../support/databases/server.ts'
+import { createSlowDisk, type SlowDisk } from '../../support/databases/slow-disk.ts'
 import {
   describeRoundTrips,
   type RoundTrip,
@@ -13,6 +14,7 @@ import {
 } from '../../support/databases/statement-proxy.ts'
 import { eventually } from '../../support/eventually.ts'
 import { type Account, createKit, type Kit, OWNER } from '../account-sets/kit.ts'
+import { testBlockedUsers, testSlowCommits } from './delays.ts'
 import { FAULTS, type Fault } from './faults.ts'
 
 /** The round trips until the other users have their last write. Waiting for one user first would add about 45. */
@@ -155,17 +157,28 @@ function testRoute(kit: Kit, findRoute: () => Promise<Route>): void {
 
 describe.each(SERVERS)('$engine', ({ engine, start }) => {
   let server: DatabaseServer
+  let disk: SlowDisk
   beforeAll(async () => {
-    server = await start()
+    disk = await createSlowDisk()
+    server = await start(disk)
   })
-  afterAll(() => server?.stop())
+  afterAll(async () => {
+    await disk?.stop()
+    await server?.stop()
+  })
   const kit = createKit(engine, () => server)
 
-  describe('directly', () => testRoute(kit, async () => ({ port: server.endpoint.port })))
+  function testOnPrimary(findPort: () => Promise<number>): void {
+    testRoute(kit, async () => ({ port: await findPort() }))
+    testSlowCommits(kit, findPort, () => disk)
+    testBlockedUsers(kit, findPort)
+  }
+
+  describe('directly', () => testOnPrimary(async () => server.endpoint.port))
 
   if (engine === 'postgresql')
     describe('behind PgBouncer with one server connection', () =>
-      testRoute(kit, async () => ({ port: await startSmallPooler(server) })))
+      testOnPrimary(() => startSmallPooler(server)))
 
   // MySQL and MariaDB share the code for replicas.
   if (engine !== 'mysql')

@@ -4,6 +4,7 @@ import { startMariadb, startMysql } from './mysql.ts'
 import { iniIgnoringOptions, startPgbouncer } from './pgbouncer.ts'
 import { startPostgresql } from './postgresql.ts'
 import type { DatabaseServer } from './server.ts'
+import type { SlowDisk } from './slow-disk.ts'
 
 const MAX_CONNECTIONS = 400
 const flags = [`--max-connections=${MAX_CONNECTIONS}`]
@@ -11,10 +12,11 @@ const flags = [`--max-connections=${MAX_CONNECTIONS}`]
 export const SERVERS = [
   {
     engine: 'postgresql',
-    start: () => startPostgresql('conda-forge', { settings: { max_connections: MAX_CONNECTIONS } }),
+    start: (disk?: SlowDisk) =>
+      startPostgresql('conda-forge', { disk, settings: { max_connections: MAX_CONNECTIONS } }),
   },
-  { engine: 'mariadb', start: () => startMariadb({ flags }) },
-  { engine: 'mysql', start: () => startMysql({ version: '8.4.2', flags }) },
+  { engine: 'mariadb', start: (disk?: SlowDisk) => startMariadb({ flags, disk }) },
+  { engine: 'mysql', start: (disk?: SlowDisk) => startMysql({ version: '8.4.2', flags, disk }) },
 ] as const
 
 /** Starts PgBouncer in transaction mode with one server connection, until the test ends. Resolves to its port. */

@@ -27,14 +27,11 @@ export function createChangeLog() {
   /** Whether the last sweep had to revoke a dual password, whose user may therefore still be locked. */
   let hadLockout = false
 
-  /**
-   * Chooses the priority of a sweep. Only the first attempt at a change is urgent, so that retries that keep failing do not
-   * overtake other work. The exception is a retry during a lockout, which would otherwise wait for as long as neighbors mint.
-   */
-  function prioritize(
+  /** Returns the priority of the most urgent change that no sweep has attempted yet, if there is one. */
+  function findNewChange(
     users: readonly DesiredUser[],
     { generation, stopWaiting }: ReconcileOptions,
-  ): Priority {
+  ): Priority | undefined {
     // This log is empty after a restart. `appliedVersion`, from the status, then keeps old changes from counting as new.
     const unapplied = users.filter((user) => user.appliedVersion !== versionOf(user))
     if (lacksAny(locked, listRevokes(unapplied))) return 'lock'
@@ -42,7 +39,17 @@ export function createChangeLog() {
     const hasNewPassword =
       stopWaiting?.aborted && unapplied.some((user) => unfinished.get(user.username) !== versionOf(user))
     const hasNewSpec = lastGeneration !== undefined && generation !== lastGeneration
-    return hasNewPassword || hasNewSpec || hadLockout ? 'change' : 'routine'
+    return hasNewPassword || hasNewSpec ? 'change' : undefined
+  }
+
+  /**
+   * Chooses the priority of a sweep. Only the first attempt at a change is urgent, so that retries that keep failing do not
+   * overtake other work. The exception is a retry during a lockout, which would otherwise wait for as long as neighbors mint.
+   */
+  function prioritize(users: readonly DesiredUser[], options: ReconcileOptions) {
+    const ofChange = findNewChange(users, options)
+    const priority: Priority = ofChange ?? (hadLockout ? 'change' : 'routine')
+    return { priority, hasNewChange: ofChange !== undefined }
   }
 
   function recordLocks(users: readonly DesiredUser[], hasLockout: boolean): void {
