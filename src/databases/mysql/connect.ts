@@ -2,13 +2,13 @@
  * Connects to MySQL or MariaDB, and assembles the `Connection` from the other files in this directory. Each managed user
  * is NAME@'%', and its ownership marker is a row of the table mintonce.users.
  */
-import { type Message, message } from '../../core/message.ts'
+import { fieldAt, type Message, message } from '../../core/message.ts'
 import { settleAll } from '../../core/settle.ts'
 import { runStep } from '../access.ts'
 import type { AdminClient, Connection } from '../connection.ts'
 import { IDLE_SECONDS, LOCK_WAIT_SECONDS } from '../driver.ts'
 import type { Endpoint, HostAndPort } from '../endpoint.ts'
-import { nameOf, notPrepared, Outage, Rejection } from '../errors.ts'
+import { nameOf, notPrepared, Outage, Rejection, rejectionOf } from '../errors.ts'
 import { tryEachPassword } from '../passwords.ts'
 import { accessCalls } from './access.ts'
 import { type AdminCapabilities, createAdminUserCheck, requireWritable } from './admin-user.ts'
@@ -74,9 +74,21 @@ export async function connectWith(
       close,
     }
   } catch (error) {
-    close()
-    throw error instanceof Rejection ? notPrepared(host, error.message) : error
+    const explained =
+      error instanceof Rejection ? explainRejectedSetUp(query, host, error) : Promise.resolve(error)
+    throw await explained.finally(close)
   }
+}
+
+/** The first queries are a batch. Proxies reject one with various errors, so this tries whether that was the cause. */
+async function explainRejectedSetUp(query: Query, host: HostAndPort, rejection: Rejection): Promise<Outage> {
+  const accepts = async (sql: string) => (await rejectionOf(query(sql))) === undefined
+  if ((await accepts('SELECT 1; SELECT 1')) || !(await accepts('SELECT 1')))
+    return notPrepared(host, rejection.message)
+  return new Outage(
+    'NotPrepared',
+    message`The server ${nameOf(host)} rejects several statements in one query, as some proxies do. Allow multi-statement queries in the proxy, or set ${fieldAt('server.host')} to the server itself, and ${fieldAt('server.clientHost')} to the proxy.`,
+  )
 }
 
 /** Opens a second connection to the same server. The password or token may have changed since the first one. */

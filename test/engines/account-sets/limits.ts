@@ -1,11 +1,26 @@
-/** The limits that a server puts on the admin user. The pool closes a connection of its own only for a `ConnectionLimit`. */
+/** The limits that a server or a proxy puts on the admin user. The pool closes a connection of its own only for a `ConnectionLimit`. */
 import { expect, onTestFinished, test } from 'vitest'
 import { ConnectionLimit, NoFreeConnection } from '../../../src/databases/errors.ts'
 import { SERVERS } from '../../../src/databases/index.ts'
 import { newPassword } from '../../support/databases/server.ts'
+import { eventually } from '../../support/eventually.ts'
 import { type Kit, OWNER } from './kit.ts'
+import { startProxy } from './proxy.ts'
 
 let users = 0
+
+/** Takes locks until the server has no room for another. They last as long as the session. */
+const FILL_LOCK_TABLE = `DO $$ BEGIN
+  FOR key IN 1..1000000 LOOP PERFORM pg_advisory_lock(key); END LOOP;
+EXCEPTION WHEN out_of_memory THEN END $$`
+const END_LARGEST_HOLDER =
+  'SELECT pg_terminate_backend(pid) FROM pg_locks GROUP BY pid ORDER BY count(*) DESC LIMIT 1'
+
+/** Clears CLIENT_MULTI_STATEMENTS in a login, which is the only packet with the sequence number 1. */
+function withoutMultiStatements(data: Buffer): Buffer {
+  if (data[3] === 1) data.writeUInt8(data.readUInt8(6) & ~1, 6)
+  return data
+}
 
 export function testLimits(kit: Kit): void {
   const { account, asAdmin, isPostgresql, open, server } = kit
@@ -43,8 +58,44 @@ export function testLimits(kit: Kit): void {
       expect(error.constructor).toBe(NoFreeConnection)
       expect(error.message).toContain('Raise its CONNECTION LIMIT')
     })
+
+    test('a full lock table is named on a new connection and on an open one, and its remedy works', async () => {
+      const [user, holder] = [account(), account()]
+      const password = await user.live()
+      const session = await holder.connect(await holder.live())
+      const database = open()
+      await user.apply(database)
+      await session.query(FILL_LOCK_TABLE)
+
+      user.revoke()
+      const message = expect.stringMatching(/lock table is full.*pg_locks.*max_locks_per_transaction/)
+      expect(await kit.problemOf()).toEqual({ reason: 'Unreachable', message })
+      expect(await database.converge(OWNER, [user.desired()])).toEqual({
+        problem: { reason: 'TimedOut', message },
+      })
+
+      await asAdmin(END_LARGEST_HOLDER)
+      await eventually('the server accepts logins', async () => (await kit.problemOf()) === undefined)
+      await user.apply(database)
+      expect(await user.admits(password)).toBe(false)
+    })
     return
   }
+
+  test('a proxy that allows only one statement in a query is named, and its remedy works', async () => {
+    const proxy = await startProxy(server().endpoint.port)
+    const throughProxy = { port: proxy.port, tls: { mode: 'disable' } } as const
+    proxy.edit = withoutMultiStatements
+    const problem = await kit.problemOf(throughProxy)
+    expect(problem?.message).toMatch(
+      /several statements in one query.*Allow multi-statement.*server\.clientHost/,
+    )
+    expect(problem?.message).not.toMatch(/syntax|admin-user/)
+
+    proxy.edit = (data) => data
+    const user = account({}, open(throughProxy))
+    expect(await user.admits(await user.live())).toBe(true)
+  })
 
   test('after the last login of the hour, the open connection still locks revoked users', async () => {
     const { login, follow } = await createAdminUser('WITH MAX_CONNECTIONS_PER_HOUR 1')

@@ -39,6 +39,7 @@ test.each([
   ['53300', 'sorry, too many clients already', true, /^Unreachable.*reserved_connections/],
   ['53300', 'remaining connection slots are reserved for roles with the SUPERUSER attribute', true, /^Unreachable.*see reserved_connections/],
   ['53300', 'remaining connection slots are reserved for roles with privileges of the "pg_use_reserved_connections" role', true, /^Unreachable.*see reserved_connections/],
+  ['53200', 'out of memory', true, /^Unreachable.*lacks a resource/],
   ['57P03', 'the database system is starting up', true, /^Unreachable/],
   ['99999', 'something new', true, /^LoginRefused.*something new.*server's log/],
   ['42501', 'permission denied to alter role', false, /^Failed/],
