@@ -13,8 +13,6 @@ let users = 0
 const FILL_LOCK_TABLE = `DO $$ BEGIN
   FOR key IN 1..1000000 LOOP PERFORM pg_advisory_lock(key); END LOOP;
 EXCEPTION WHEN out_of_memory THEN END $$`
-const END_LARGEST_HOLDER =
-  'SELECT pg_terminate_backend(pid) FROM pg_locks GROUP BY pid ORDER BY count(*) DESC LIMIT 1'
 
 /** Clears CLIENT_MULTI_STATEMENTS in a login, which is the only packet with the sequence number 1. */
 function withoutMultiStatements(data: Buffer): Buffer {
@@ -68,13 +66,13 @@ export function testLimits(kit: Kit): void {
       await session.query(FILL_LOCK_TABLE)
 
       user.revoke()
-      const message = expect.stringMatching(/lock table is full.*pg_locks.*max_locks_per_transaction/)
+      const message = expect.stringMatching(/lock table is full.*Stop the client.*max_locks_per_transaction/)
       expect(await kit.problemOf()).toEqual({ reason: 'Unreachable', message })
       expect(await database.converge(OWNER, [user.desired()])).toEqual({
         problem: { reason: 'TimedOut', message },
       })
 
-      await asAdmin(END_LARGEST_HOLDER)
+      session.close()
       await eventually('the server accepts logins', async () => (await kit.problemOf()) === undefined)
       await user.apply(database)
       expect(await user.admits(password)).toBe(false)
