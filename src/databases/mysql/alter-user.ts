@@ -1,7 +1,8 @@
 /** The SQL for each change of a user. */
 import { settleAll } from '../../core/settle.ts'
 import type { Change } from '../change.ts'
-import { Denied, Rejection } from '../errors.ts'
+import { coalesce } from '../coalesce.ts'
+import { Denied, Rejection, rejectionOf } from '../errors.ts'
 import { writeMarker } from '../ownership-marker.ts'
 import type { Privilege } from '../privilege.ts'
 import { identifier } from './client.ts'
@@ -23,8 +24,7 @@ export async function applyChange(server: Server, username: string, planned: Cha
     planned.do === 'create' && planned.tlsRequirement
       ? { ...planned, marker: await withTlsRequirement(server, planned.marker, planned.tlsRequirement) }
       : planned
-  // Discard the cached definers, because the user may have created stored code since the last search.
-  if (change.do === 'lock') forgetDefiners(server)
+  if (change.do === 'lock') return lock(server, username, change.sparesOtherHosts)
   // The marker comes first, so that a crash never leaves a user without an owner. The next reconciliation completes the
   // change.
   const [, statements] = await settleAll([
@@ -34,28 +34,49 @@ export async function applyChange(server: Server, username: string, planned: Cha
   if ('privileges' in change)
     return changePrivileges(server, username, change.do === 'grant', change.privileges)
 
-  for (const sql of statements) {
-    await server.query(sql, [], verifiersIn(change)).catch((error: unknown) => {
-      if (!(error instanceof Denied)) throw error
-      const grant = `GRANT CREATE USER ON *.* TO ${server.adminUser.account};`
-      throw new Rejection(
-        'Failed',
-        `${error.message} If the user is an administrator, lock it manually. Otherwise run: ${grant}`,
-      )
-    })
-  }
+  for (const sql of statements) await alter(server, sql, verifiersIn(change))
+}
+
+async function alter(server: Server, sql: string, verifiers: readonly string[] = []): Promise<void> {
+  await server.query(sql, [], verifiers).catch((error: unknown) => {
+    if (!(error instanceof Denied)) throw error
+    const grant = `GRANT CREATE USER ON *.* TO ${server.adminUser.account};`
+    throw new Rejection(
+      'Failed',
+      `${error.message} If the user is an administrator, lock it manually. Otherwise run: ${grant}`,
+    )
+  })
+}
+
+/** Somebody may have moved the user to another host or created its name there, so a new revocation locks it at every host. */
+async function lock(server: Server, username: string, sparesOtherHosts = false): Promise<void> {
+  // Discard the cached definers, because the user may have created stored code since the last search.
+  forgetDefiners(server)
+  const hosts = sparesOtherHosts ? ['%'] : await findHosts(server, username)
+  const accounts = hosts.map((host) => accountOf(username, host))
+  if (accounts.length === 0 || (await lockWithOthers(server, accounts))) return
+  for (const account of accounts) await alter(server, toLock([account]))
+}
+
+const toLock = (accounts: readonly string[]): string => `ALTER USER ${accounts.join(', ')} ACCOUNT LOCK`
+
+const lockers = new WeakMap<Server, (accounts: readonly string[]) => Promise<boolean>>()
+
+/**
+ * Locks the accounts of overlapping calls in one statement, because each ALTER USER can wait for the disk several times.
+ * Returns false if the caller must lock its own: it is alone, or one account may have failed the others.
+ */
+function lockWithOthers(server: Server, accounts: readonly string[]): Promise<boolean> {
+  const lockAll = async (lists: readonly (readonly string[])[]) =>
+    lists.length > 1 && (await rejectionOf(server.query(toLock(lists.flat())))) === undefined
+  return lockers.getOrInsertComputed(server, () => coalesce(lockAll))(accounts)
 }
 
 /**
- * Returns the statements for a change. Somebody may have moved the user to another host or created its name there, so a
- * new revocation locks the name at every host. The operator changes nothing else at another host, because that account
- * may be somebody else's, and its password could not be restored.
+ * Returns the statements for a change other than a lock. They change nothing at another host, because that account may be
+ * somebody else's, and its password could not be restored.
  */
 async function statementsOf(server: Server, username: string, change: Change): Promise<readonly string[]> {
-  if (change.do === 'lock') {
-    const hosts = change.sparesOtherHosts ? ['%'] : await findHosts(server, username)
-    return hosts.map((host) => `ALTER USER ${accountOf(username, host)} ACCOUNT LOCK`)
-  }
   const isPartOfRevoke = change.do === 'removePassword' || (change.do === 'setPasswords' && change.isLocked)
   // A user that was dropped or moved to another host has no account at '%', and its revocation must still finish.
   if (isPartOfRevoke && !(await findHosts(server, username)).includes('%')) return []

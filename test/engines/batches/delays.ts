@@ -32,7 +32,7 @@ async function createUsers(kit: Kit, database: Database, length: number) {
 }
 
 export function testSlowCommits(kit: Kit, findPort: FindPort, disk: () => SlowDisk): void {
-  const COMMIT_MS = 1000
+  const COMMIT_MS = 2000
 
   test('one sweep revokes all users, although their commits together take longer than a query may', async () => {
     const database = kit.open({ port: await findPort(), tls: { mode: 'disable' } })
@@ -41,14 +41,27 @@ export function testSlowCommits(kit: Kit, findPort: FindPort, disk: () => SlowDi
     await disk().setDelay(COMMIT_MS)
     onTestFinished(() => disk().setDelay(0))
 
-    // The later steps would only repeat the slow batch.
-    const awaitSessions = expect.poll(hasSessions, { interval: 1000 }).toBe(false)
-    const [results] = await Promise.all([
-      sweep(database, users),
-      awaitSessions.then(() => disk().setDelay(0)),
-    ])
-    expect(results).toMatchObject(users.map(() => ({ state: 'Applied' })))
-    expect(await admitsAny()).toBe(false)
+    // One slow batch is enough.
+    const endDelay = setTimeout(() => disk().setDelay(0), QUERY_MS + 5 * COMMIT_MS)
+    onTestFinished(() => clearTimeout(endDelay))
+    expect(await sweep(database, users)).toMatchObject(users.map(() => ({ state: 'Applied' })))
+    expect([await admitsAny(), await hasSessions()]).toEqual([false, false])
+  })
+
+  if (kit.isPostgresql) return
+  test('one commit locks the users that are revoked together', async () => {
+    const proxy = await startStatementProxy({ engine: kit.engine, port: await findPort() })
+    onTestFinished(proxy.stop)
+    const database = kit.open({ port: proxy.port, tls: { mode: 'disable' } })
+    const { users, admitsAny } = await createUsers(kit, database, 3)
+    for (const user of users) user.revoke()
+    let afterFirstLocks: object | undefined
+    proxy.hooks.beforeAnswers = async ({ statements }) => {
+      const locks = statements.join().match(/ACCOUNT LOCK/g)
+      if (locks) afterFirstLocks ??= { commits: locks.length, admitsAny: await admitsAny() }
+    }
+    await sweep(database, users)
+    expect(afterFirstLocks).toEqual({ commits: 1, admitsAny: false })
   })
 }
 

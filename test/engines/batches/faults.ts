@@ -26,7 +26,7 @@ export interface Fault {
   readonly result?: { readonly state: UserResult['state']; readonly message: RegExp }
 }
 
-const LOCKS_USER = /ALTER (ROLE|USER) \S+ (NOLOGIN|ACCOUNT LOCK)/
+const LOCKS_USER = /ALTER (ROLE|USER) (\S+, )*\S+ (NOLOGIN|ACCOUNT LOCK)/
 
 /** Runs SQL when the operator has read the users, and is about to lock the first one. */
 function beforeFirstLock({ kit, hooks }: Scene, sql: string): void {

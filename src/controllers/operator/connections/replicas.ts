@@ -2,6 +2,7 @@
 import { lookup } from 'node:dns/promises'
 import { isIPv4 } from 'node:net'
 import { unwrap } from '../../../core/settle.ts'
+import { coalesce } from '../../../databases/coalesce.ts'
 import type { Connection } from '../../../databases/connection.ts'
 import type { Endpoint, HostAndPort } from '../../../databases/endpoint.ts'
 import {
@@ -13,7 +14,7 @@ import {
   withTimeout,
 } from '../../../databases/errors.ts'
 import type { Replica } from '../converge/sessions.ts'
-import { coalesce, withSharedReads } from '../converge/together.ts'
+import { withSharedReads } from '../converge/together.ts'
 import type { SharedHost } from './hosts.ts'
 import { createLeases, type Lease } from './lease.ts'
 import type { Ticket } from './line.ts'

@@ -2,8 +2,8 @@
  * Lets a sweep work on many users at once. Each user's steps keep their order, and the connection sends the queries that
  * overlap in one round trip.
  */
-import { nextTick } from 'node:process'
 import { settleAll } from '../../../core/settle.ts'
+import { coalesce } from '../../../databases/coalesce.ts'
 import type { Connection } from '../../../databases/connection.ts'
 import type { DesiredUser } from '../../../databases/desired-user.ts'
 import type { FoundUser } from '../../../databases/found-user.ts'
@@ -38,33 +38,6 @@ export const findUser = async (connection: Connection, username: string): Promis
  */
 export function sendAhead(call: Promise<unknown>): void {
   call.catch(() => undefined)
-}
-
-/** Resolves once the promises that are ready have run their callbacks, and before any I/O. */
-const afterMicrotasks = () => new Promise((resolve) => nextTick(resolve))
-
-/**
- * Merges the calls that arrive together, or while `work` is busy, into its next run. A run always begins after its calls,
- * so none of them gets an older answer than it would alone.
- */
-export function coalesce<Input, Output>(
-  work: (inputs: readonly Input[]) => Promise<Output>,
-): (input: Input) => Promise<Output> {
-  let next: { readonly inputs: Input[]; readonly output: Promise<Output> } | undefined
-  let previous: Promise<unknown> = Promise.resolve()
-  return (input) => {
-    if (next === undefined) {
-      const inputs: Input[] = []
-      const output = previous.then(afterMicrotasks).then(() => {
-        next = undefined
-        return work(inputs)
-      })
-      previous = output.catch(() => undefined)
-      next = { inputs, output }
-    }
-    next.inputs.push(input)
-    return next.output
-  }
 }
 
 /** Answers overlapping reads of users or of sessions with one query. Such a read may run after calls that follow it. */
