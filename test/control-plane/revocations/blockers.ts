@@ -1,4 +1,5 @@
 /** What can keep a revocation from taking effect. */
+import { expect } from 'vitest'
 import { eventually } from '../../support/eventually.ts'
 import type { Holder, Site, SiteOptions } from './site.ts'
 
@@ -7,9 +8,13 @@ import type { Holder, Site, SiteOptions } from './site.ts'
  */
 export type Knowledge = 'applied' | 'missing' | 'delayed' | 'nothing' | 'keepsSessions' | 'unlisted'
 
-export interface Blocker extends Pick<SiteOptions, 'replica' | 'server'> {
+export interface Blocker extends Pick<SiteOptions, 'replica' | 'server' | 'hasDisk'> {
   readonly name: string
   readonly knows: Knowledge
+  /** The revocation is only slow. A way that waits long enough reports it as applied. */
+  readonly isSlow?: boolean
+  /** Clients connect for each request, with the revoked passwords and with one that must keep working. */
+  readonly hasTraffic?: boolean
   /** What a report must name, if mintonce knows the cause. */
   readonly cause?: RegExp
   readonly survivors: { readonly password: boolean; readonly session: boolean }
@@ -28,8 +33,53 @@ export const statusShows = ({ readStatus }: Site, text: string) =>
 
 const END_ADMIN_SESSIONS = "SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE usename = 'mintonce'"
 
+const UNFINISHED = `SELECT FROM pg_roles
+  WHERE NOT rolcanlogin AND shobj_description(oid, 'pg_authid') LIKE '%"unfinishedRevokeId"%'`
+
 export const BLOCKERS: readonly Blocker[] = [
   { name: 'no blocker', knows: 'applied', survivors: NEITHER, arrange: async () => () => undefined },
+  {
+    name: 'clients that connect for each request',
+    knows: 'applied',
+    survivors: NEITHER,
+    hasTraffic: true,
+    arrange: async () => () => undefined,
+  },
+  {
+    name: 'slow commits',
+    knows: 'nothing',
+    isSlow: true,
+    survivors: NEITHER,
+    hasTraffic: true,
+    hasDisk: true,
+    async arrange({ disk, operator }) {
+      await disk?.setDelay(2000)
+      return async () => {
+        await disk?.setDelay(0)
+        expect(operator.output()).not.toContain('did not answer')
+      }
+    },
+  },
+  {
+    name: 'an operator that restarts gracefully',
+    knows: 'applied',
+    survivors: NEITHER,
+    hasTraffic: true,
+    hasDisk: true,
+    async arrange({ disk, primary, operator, startOperator }) {
+      // The delay lets the signal arrive in the middle of a sweep.
+      await disk?.setDelay(100)
+      async function restart(): Promise<number | null> {
+        await eventually(
+          'revocations are under way',
+          async () => (await primary.asAdmin(UNFINISHED)).length > 1,
+        )
+        return operator.stop('SIGTERM').finally(startOperator)
+      }
+      const exitCode = restart().catch((error: unknown) => error)
+      return async () => expect(await exitCode).toBe(0)
+    },
+  },
   {
     name: 'a deleted AccountSet',
     knows: 'missing',

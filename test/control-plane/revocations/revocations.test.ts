@@ -5,14 +5,17 @@
 import { afterAll, beforeAll, describe, test } from 'vitest'
 import { IS_USUAL_RUN } from '../../sizes.ts'
 import type { Anything } from '../../support/kube.ts'
-import { BLOCKERS, type Blocker, NEITHER } from './blockers.ts'
+import { BLOCKERS, type Blocker, type Knowledge, NEITHER } from './blockers.ts'
 import { type AtEnd, type Cluster, startCluster } from './cluster.ts'
 import { testDefaults } from './defaults.ts'
 import { startSite } from './site.ts'
+import { startTraffic } from './traffic.ts'
 import { entriesFor, WAYS, type Way } from './ways.ts'
 
 /** For the ways that are told how long to wait. A wait that has to fail is short. One that has to succeed must do so on a busy machine too. */
 const WAIT_SECONDS = { failing: 12, succeeding: 120 }
+/** With slow commits, the revocations of all ways take about two minutes. */
+const SLOW = { timeout: 300_000, interval: 1000 }
 const PASSWORD_WARNING = /still work|may work|not known to be applied/
 const SESSION_WARNING = /open sessions stay/
 const REPLICAS_REMEDY = /spec\.server\.replicas.*\[\]/
@@ -47,13 +50,22 @@ async function prepare(blocker: Blocker, atEnd: AtEnd) {
     }),
   )
   const holders = cells.map(({ holder }) => holder)
-  return { site, cells, remove: await blocker.arrange(site, holders) }
+  const traffic = blocker.hasTraffic ? await startTraffic(site, holders, atEnd) : undefined
+  return { site, cells, traffic, remove: await blocker.arrange(site, holders) }
 }
 
+const isComplete = (knows: Knowledge) =>
+  knows === 'applied' || knows === 'keepsSessions' || knows === 'unlisted'
+
+const knowledgeBehind = (result: unknown, way: Way, { knows, isSlow }: Blocker): Knowledge =>
+  isSlow && result === way.results.applied ? 'applied' : knows
+
 /** What the messages of a way must warn of. A way that does not wait can report only what is known beforehand. */
-function warningsOf({ waits }: Way, { knows }: Blocker) {
+function warningsOf({ waits }: Way, knows: Knowledge, { isSlow }: Blocker) {
+  const ofPassword = knows === 'missing' || knows === 'delayed' || (waits && knows === 'nothing')
   return {
-    ofPassword: knows === 'missing' || knows === 'delayed' || (waits && knows === 'nothing'),
+    // The shell helper warns after its first wait, and then waits again.
+    ...(!(isSlow && waits && knows === 'applied') && { ofPassword }),
     ofSessions: waits && knows === 'keepsSessions',
   }
 }
@@ -62,16 +74,26 @@ test.concurrent.for(BLOCKERS.filter(({ isSample }) => isSample || !IS_USUAL_RUN)
   'with $name, every way to revoke reports the truth, and the revocation finishes afterward',
   { timeout: 900_000 },
   async (blocker, { expect, onTestFinished }) => {
-    const { knows, cause, survivors } = blocker
-    const { site, cells, remove } = await inTurn(() =>
+    const { cause, survivors } = blocker
+    const { site, cells, traffic, remove } = await inTurn(() =>
       prepare(blocker, (stop) => onTestFinished(async () => void (await stop()))),
     )
-    const completes = knows === 'applied' || knows === 'keepsSessions' || knows === 'unlisted'
+    const waitSeconds = isComplete(blocker.knows) ? WAIT_SECONDS.succeeding : WAIT_SECONDS.failing
     const readCredential = async (name: string): Promise<Anything> =>
       Object(await cluster.mintonce.get({ namespace: site.namespace, name })).value
 
+    const expectApplied = (way: Way, credential: string, options?: typeof SLOW) =>
+      expect
+        .poll(async () => (await readCredential(credential)).status.conditions[0], {
+          message: way.name,
+          ...options,
+        })
+        .toMatchObject({ status: 'True' })
+
     async function checkCell({ way, revoke, holder, credential }: (typeof cells)[number]): Promise<void> {
-      const { result, messages } = await revoke(completes ? WAIT_SECONDS.succeeding : WAIT_SECONDS.failing)
+      const { result, messages } = await revoke(waitSeconds)
+      const knows = knowledgeBehind(result, way, blocker)
+      const completes = isComplete(knows)
       // The operator does not wait for a standby that it does not know.
       if (knows === 'unlisted') await site.awaitReplay()
       const atItsEnd = await holder.findSurvivors()
@@ -82,15 +104,17 @@ test.concurrent.for(BLOCKERS.filter(({ isSample }) => isSample || !IS_USUAL_RUN)
       }
       expect
         .soft({ result, ...reported }, about)
-        .toEqual({ result: way.results[knows], ...warningsOf(way, blocker) })
+        .toMatchObject({ result: way.results[knows], ...warningsOf(way, knows, blocker) })
       // Only a Credential names the cause.
       if (cause && credential) expect.soft(messages, about).toMatch(cause)
       if (knows === 'unlisted' && typeof result === 'number' && result !== 0)
         expect.soft(messages, about).toMatch(REPLICAS_REMEDY)
       const tolerated = way.toleratesSessions && completes ? survivors : NEITHER
       if (result === 0) expect.soft(atItsEnd, about).toEqual(tolerated)
-      if (way.waits && completes) expect.soft(atItsEnd, about).toEqual(survivors)
       expect.soft(messages).not.toContain(holder.login.password)
+      if (!way.waits || !completes) return
+      expect.soft(atItsEnd, about).toEqual(survivors)
+      traffic?.expectNoMore(holder)
     }
 
     try {
@@ -100,6 +124,7 @@ test.concurrent.for(BLOCKERS.filter(({ isSample }) => isSample || !IS_USUAL_RUN)
       for (const { way, holder, credential } of cells) {
         await expect.poll(holder.findSurvivors, { message: way.name }).toEqual(survivors)
         if (!credential) continue
+        if (blocker.isSlow) await expectApplied(way, credential, SLOW)
         const { conditions, keepsSessions, uncheckedReplicas } = (await readCredential(credential)).status
         const isQuietlyApplied = conditions[0].reason === 'Applied' && !keepsSessions && !uncheckedReplicas
         if (survivors !== NEITHER)
@@ -114,11 +139,9 @@ test.concurrent.for(BLOCKERS.filter(({ isSample }) => isSample || !IS_USUAL_RUN)
       await expect.poll(holder.findSurvivors, about).toEqual(NEITHER)
       await expect(holder.session.query('SELECT 1'), way.name).rejects.toThrow()
       await expectRecovery?.()
-      if (!credential) continue
-      await expect
-        .poll(async () => (await readCredential(credential)).status.conditions[0], about)
-        .toMatchObject({ status: 'True' })
+      if (credential) await expectApplied(way, credential)
     }
+    if (traffic) expect(await traffic.stop()).toEqual([])
   },
 )
 

@@ -4,6 +4,7 @@ import { API_VERSION } from '../../support/control-plane/logins-place.ts'
 import { openPartition } from '../../support/databases/partition.ts'
 import { startPostgresql } from '../../support/databases/postgresql.ts'
 import { type Login, runOnce } from '../../support/databases/server.ts'
+import { createSlowDisk } from '../../support/databases/slow-disk.ts'
 import { eventually } from '../../support/eventually.ts'
 import type { AtEnd, Cluster } from './cluster.ts'
 
@@ -15,6 +16,8 @@ export interface SiteOptions {
   readonly entries: { readonly accounts: readonly object[]; readonly teams: readonly object[] }
   /** Adds a standby, which the AccountSet may list. The holders of the passwords then use it. */
   readonly replica?: 'listed' | 'unlisted' | undefined
+  /** Puts the server on a disk that a blocker can slow down. */
+  readonly hasDisk?: boolean | undefined
   /** More fields of `spec.server`. */
   readonly server?: object | undefined
 }
@@ -30,7 +33,8 @@ export async function startSite(cluster: Cluster, options: SiteOptions, atEnd: A
     atEnd(started.stop)
     return started
   }
-  const primary = stopping(await startPostgresql('debian', { settings: SETTINGS }))
+  const disk = options.hasDisk ? stopping(await createSlowDisk()) : undefined
+  const primary = stopping(await startPostgresql('debian', { settings: SETTINGS, disk }))
   const replica = options.replica ? stopping(await primary.startReplica()) : undefined
   // Only the operator connects through these.
   const toPrimary = stopping(await openPartition(primary.endpoint.port))
@@ -99,6 +103,7 @@ export async function startSite(cluster: Cluster, options: SiteOptions, atEnd: A
     cluster,
     namespace,
     primary,
+    disk,
     replica,
     toPrimary,
     toReplica,
@@ -110,6 +115,7 @@ export async function startSite(cluster: Cluster, options: SiteOptions, atEnd: A
       admin.change(setPath, ({ spec }) => Object.assign(spec.server, { replicas })),
     becomesReady,
     startOperator,
+    connect,
     logsIn,
     hold,
     awaitReplay,

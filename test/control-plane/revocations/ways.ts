@@ -307,12 +307,15 @@ export const WAYS: readonly Way[] = [
   ),
 ]
 
-/** The accounts and teams of all ways. */
+/** An account that no way revokes. */
+export const BYSTANDER = 'bystander'
+
+/** The accounts and teams of all ways, and the bystander. */
 export function entriesFor(namespace: string) {
   const entries = WAYS.map(({ entry }) => entry)
   const inList = (wanted: string) => entries.filter(({ list }) => list === wanted)
   return {
-    accounts: inList('accounts').map(({ name, hasLogin }) => ({
+    accounts: [...inList('accounts'), { name: BYSTANDER, hasLogin: false }].map(({ name, hasLogin }) => ({
       name,
       role: 'app',
       ...(hasLogin && { deliverTo: `${namespace}/${name}` }),
