@@ -38,7 +38,7 @@ export interface Driver {
 }
 
 export const CONNECT_MS = 15_000
-/** How long the server may take for each query, also within a batch. */
+/** How long the server may take for its next answer, also within a batch. */
 export const QUERY_MS = 20_000
 /** How long a statement waits for another transaction. */
 export const LOCK_WAIT_SECONDS = 2

@@ -17,6 +17,10 @@ export const toTransaction = (
 
 const hasParameters = ({ values = [] }: Statement): boolean => values.length > 0
 
+/** Changes of users have no parameters. The far more numerous reads do, and sending each answer alone would slow them down. */
+const mayCommitWrite = ({ text }: Statement, previous: Statement | undefined): boolean =>
+  text.startsWith('COMMIT') && previous !== undefined && !hasParameters(previous)
+
 /** Whether each text is certainly a single statement, as a pipeline requires. */
 export const fitsPipeline = (transaction: Transaction): boolean =>
   transaction.every((statement) => hasParameters(statement) || !statement.text.includes(';'))
@@ -87,7 +91,8 @@ export function createPipeline(client: Client, keepsPlans = false): SendBatch {
           connection.describe({ type: 'P' }, true)
           connection.execute({}, true)
           // The server would otherwise hold its answers back until the last commit, and seem silent if its disk is slow.
-          if (statement.text.startsWith('COMMIT') && index < statements.length - 1) connection.flush()
+          if (index < statements.length - 1 && mayCommitWrite(statement, statements[index - 1]))
+            connection.flush()
         }
         connection.sync()
         connection.stream.uncork()
