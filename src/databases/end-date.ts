@@ -12,6 +12,20 @@ export type Unrevoked = Exclude<DesiredPassword, { is: 'revoked' }>
 export const endIdOf = (password: Unrevoked): string =>
   shortDigest('end-date', password.is === 'live' ? password.id : '')
 
+const OVERDUE = 'overdue:'
+
+/**
+ * The id of a revocation with which another cluster ends expired passwords. It lists their ids, so that the holder does
+ * not set them again. It is a stored format.
+ */
+export const toOverdueId = (passwordIds: readonly string[]): string => OVERDUE + passwordIds.join()
+
+export const isOverdueId = (id: string | undefined): boolean => id?.startsWith(OVERDUE) === true
+
+/** The ids of the passwords that such a revocation ends. Empty for any other revocation. */
+export const listOverdue = (id = ''): readonly string[] =>
+  isOverdueId(id) ? id.slice(OVERDUE.length).split(',') : []
+
 /** Returns the revocation that ends a password. It is dated when it is applied, but not before the end date or the mint. */
 export function toExpired(
   password: Unrevoked,

@@ -1,6 +1,6 @@
 /**
  * Decides whether this cluster may manage the users of an AccountSet. One cluster, the *holder*, manages all of them. Their
- * ownership markers list the clusters that have held them, so that a copy of the AccountSet in another one changes nothing.
+ * ownership markers list the clusters that have held them, so that a copy of the AccountSet in another one applies nothing.
  */
 import { type AccountSet, hasAppliedRow, TAKE_OVER } from '../k8s/crds/account-set.ts'
 import type { Claim } from './database.ts'
@@ -37,7 +37,7 @@ export const toTakeOver = (holders: Holders): string => `${holders[0] ?? 'unknow
 export const toServerAddress = ({ host, port }: HostAndPort): string => `${host}:${port}`
 
 export interface Verdict {
-  /** With `shares`, this cluster goes on beside another holder. With `stops`, it must write nothing to the server. */
+  /** With `shares`, this cluster goes on beside another holder. With `stops`, it may only end expired passwords. */
   readonly is: 'holds' | 'shares' | 'stops'
   /** The prevailing list among the markers. Empty if none names a cluster. */
   readonly holders: Holders

@@ -1,11 +1,15 @@
 /** Which cluster holds the users. test/control-plane/second-cluster.test.ts follows the manual with two real API servers. */
 import { describe, expect, test } from 'vitest'
 import { openSession } from '../../../src/cli/rotate-admin/servers/index.ts'
+import { toTimestamp } from '../../../src/core/text.ts'
 import type { Connection } from '../../../src/databases/connection.ts'
 import type { Database } from '../../../src/databases/database.ts'
 import { TAKE_OVER } from '../../../src/k8s/crds/account-set.ts'
+import { admits, isAlive } from '../../support/databases/logins.ts'
+import { newPassword } from '../../support/databases/server.ts'
 import { RESYNC_MS, secretWith } from '../../support/in-memory/operator-world.ts'
 import { startRotation } from '../../support/in-memory/rotate-admin.ts'
+import { DAY_MS, HOUR_MS } from '../../support/in-memory/team-world.ts'
 import type { Anything } from '../../support/kube.ts'
 import { type Kit, poolWith } from './kit.ts'
 import { createSet } from './whole-reconciliation.ts'
@@ -15,6 +19,7 @@ type Site = Awaited<ReturnType<typeof createSet>>
 export function testSecondCluster(kit: Kit): void {
   describe('a second cluster', () => {
     testTakeOver(kit)
+    testExpiry(kit)
     testUpgrade(kit)
     testWithoutId(kit)
     testCost(kit)
@@ -162,6 +167,150 @@ function testTakeOver(kit: Kit): void {
     const { code, output } = await startRotation(blue as Anything, openSession, { cluster }).finished
     expect([code, output]).toEqual([1, expect.stringContaining(`${TAKE_OVER}=green.2`)])
   })
+}
+
+function testExpiry(kit: Kit): void {
+  const { readMarkers, listHolders, copyOf } = toolsFor(kit)
+
+  /** Stores a password, which is not applied yet. */
+  async function store(site: Site, account: string, ttlMs?: number) {
+    const password = newPassword()
+    const expiry = ttlMs && { expiresAt: toTimestamp(site.services.now() + ttlMs) }
+    site.storeMint(account, { ...expiry }, await kit.verifierOf(password))
+    return { works: () => admits(kit.server(), site.username, password) }
+  }
+
+  async function checkAfter(milliseconds: number, green: Site): Promise<void> {
+    green.clock.aheadMs += milliseconds
+    expect(await check(green)).toBe('OtherCluster')
+  }
+
+  test('ends the expired passwords and their sessions before a take-over, and no others', async () => {
+    const blue = await createSet(kit)
+    const [app, jane] = [await blue.mint(), await blue.mintPerson('jane')]
+    const session = await jane.connect()
+    const green = await copyOf(blue, 'green')
+    await checkAfter(7 * HOUR_MS, green)
+    expect(await jane.works()).toBe(true)
+
+    await checkAfter(HOUR_MS, green)
+    expect([await app.works(), await jane.works(), await isAlive(session)]).toEqual([true, false, false])
+    const markers = await readMarkers(blue)
+    await checkAfter(0, green)
+    expect([await readMarkers(blue), await listHolders(blue)]).toEqual([markers, ['blue']])
+  })
+
+  test('does not create a database while it ends a password', async () => {
+    const blue = await createSet(kit)
+    const jane = await blue.mintPerson('jane')
+    const endpoint = { database: 'unwanted', createDatabase: true }
+    await checkAfter(
+      DAY_MS,
+      await createSet(kit, { name: blue.name, copy: { clusterId: 'green' }, endpoint }),
+    )
+    const databases = await kit.asAdmin(
+      kit.isPostgresql ? 'SELECT datname FROM pg_database' : 'SHOW DATABASES',
+    )
+    expect([await jane.works(), JSON.stringify(databases)]).toEqual([
+      false,
+      expect.not.stringContaining('unwanted'),
+    ])
+  })
+
+  test('ends a password that the holder then neither restores nor reports as a repair', async () => {
+    const blue = await createSet(kit)
+    const login = await store(blue, 'app', HOUR_MS)
+    await blue.settle()
+    await checkAfter(HOUR_MS, await copyOf(blue, 'green'))
+    blue.clock.aheadMs += HOUR_MS
+    expect([await blue.resync(), await blue.resync(), await login.works()]).toEqual([[], [], false])
+    expect(await (await blue.mint()).works()).toBe(true)
+  })
+
+  test('does not make a password stale that the holder has yet to apply', async () => {
+    const blue = await createSet(kit)
+    const expired = await store(blue, 'app', HOUR_MS)
+    await blue.settle()
+    const waiting = await store(blue, 'app', DAY_MS)
+    await checkAfter(HOUR_MS, await copyOf(blue, 'green'))
+    expect(await expired.works()).toBe(false)
+    blue.clock.aheadMs += HOUR_MS
+    expect([await blue.resync(), await waiting.works()]).toEqual([[], true])
+  })
+
+  test('spares a password that the holder sets after the markers were searched', async () => {
+    const blue = await createSet(kit)
+    await store(blue, 'app', HOUR_MS)
+    await blue.settle()
+    let afterSearch: (() => Promise<unknown>) | undefined
+    const pool = poolWith((connection) => ({
+      async findOpenMarkers(...search) {
+        const rows = await connection.findOpenMarkers(...search)
+        await afterSearch?.()
+        return rows
+      },
+    }))
+    const open = () => kit.open({}, { pool })
+    const green = await createSet(kit, { name: blue.name, copy: { clusterId: 'green' }, open })
+    const newer = await store(blue, 'app', DAY_MS)
+    afterSearch = blue.settle
+    await checkAfter(HOUR_MS, green)
+    expect(await newer.works()).toBe(true)
+  })
+
+  test('continues an interrupted revocation of an expired password', async () => {
+    const blue = await createSet(kit)
+    const session = await (await blue.mintPerson('jane')).connect()
+    let isBroken = true
+    const pool = poolWith((connection) => ({
+      terminateSessions: (ids) =>
+        isBroken ? Promise.reject(new Error('crash')) : connection.terminateSessions(ids),
+    }))
+    const open = () => kit.open({}, { pool })
+    const green = await createSet(kit, { name: blue.name, copy: { clusterId: 'green' }, open })
+    green.clock.aheadMs += DAY_MS
+    await green.reconcile()
+    expect(await isAlive(session)).toBe(true)
+    isBroken = false
+    await checkAfter(0, green)
+    expect(await isAlive(session)).toBe(false)
+  })
+
+  test.skipIf(kit.isPostgresql)('ends a dual password once both of its passwords have expired', async () => {
+    const blue = await createSet(kit, { account: { dualPassword: true } })
+    const logins = [await store(blue, 'app-a', HOUR_MS), await store(blue, 'app-b', DAY_MS)]
+    await blue.settle()
+    const work = () => Promise.all(logins.map(({ works }) => works()))
+    const green = await copyOf(blue, 'green')
+    await checkAfter(HOUR_MS, green)
+    expect((await work())[1]).toBe(true)
+    await checkAfter(DAY_MS, green)
+    expect(await work()).toEqual([false, false])
+
+    blue.clock.aheadMs = green.clock.aheadMs
+    expect([await blue.resync(), await work()]).toEqual([[], [false, false]])
+    blue.clock.aheadMs += 1000
+    logins.push(await store(blue, 'app-a'))
+    expect([await blue.resync(), await work()]).toEqual([[], [false, false, true]])
+  })
+
+  test.skipIf(kit.isPostgresql)(
+    'as the holder, ends a dual password that a restored Secret lacks',
+    async () => {
+      const set = await createSet(kit, { account: { dualPassword: true } })
+      await set.mint('app-a')
+      const backup = set.secret('app-a')
+      await set.revoke('app-a')
+      const newer = await store(set, 'app-a', HOUR_MS)
+      await set.settle()
+      set.store(backup)
+      await set.reconcile()
+      expect(await newer.works()).toBe(true)
+      set.clock.aheadMs += HOUR_MS
+      await check(set)
+      expect(await newer.works()).toBe(false)
+    },
+  )
 }
 
 function testUpgrade(kit: Kit): void {

@@ -5,7 +5,14 @@
 import { parseTimestamp } from '../../../core/text.ts'
 import { earlierOf, hasPassed } from '../../../credentials/secret/expiry-time.ts'
 import { type DesiredPassword, type DesiredUser, passwordsOf } from '../../../databases/desired-user.ts'
-import { endIdOf, mapUnrevoked, toExpired, type Unrevoked } from '../../../databases/end-date.ts'
+import {
+  endIdOf,
+  isOverdueId,
+  listOverdue,
+  mapUnrevoked,
+  toExpired,
+  type Unrevoked,
+} from '../../../databases/end-date.ts'
 import type { FoundUser } from '../../../databases/found-user.ts'
 import { type OwnershipMarker, passwordIdsOf } from '../../../databases/ownership-marker.ts'
 import type { UserResult } from '../../../databases/results.ts'
@@ -41,24 +48,41 @@ export function withoutEndedPasswords(
 }
 
 /**
- * Revokes a password whose Secret was deleted, at the expiry time in the marker. The mint service no longer knows of it.
- * `withoutEndedPasswords` continues this revocation if it is interrupted.
+ * Revokes the expired passwords that their Secrets do not show as revoked: one whose Secret was deleted, and one that
+ * another cluster has ended (see `overdue.ts`). `withoutEndedPasswords` continues this revocation if it is interrupted.
  */
 export function withoutOverduePasswords(
   desired: DesiredUser,
   marker: OwnershipMarker | undefined,
   now: number,
 ): DesiredUser {
-  if (marker === undefined || !hasPassed(marker.expiresAt, now)) return desired
-  if (!passwordsOf(desired).some(({ is }) => is === 'notIssued')) return desired
-  const isOnServer = (credential: string | undefined): boolean =>
-    marker.passwordId !== undefined || (marker.passwords ?? []).some((each) => each.credential === credential)
+  if (marker === undefined) return desired
+  const { revokeId, unfinishedRevokeId } = marker
+  const isEndedElsewhere = (password: DesiredPassword): boolean =>
+    password.is === 'live'
+      ? listOverdue(unfinishedRevokeId ?? revokeId).includes(password.id)
+      : password.is === 'notIssued' && isOverdueId(unfinishedRevokeId)
+  const isLost = ({ is }: DesiredPassword) => is === 'notIssued' && hasPassed(marker.expiresAt, now)
+  if (!passwordsOf(desired).some((password) => isLost(password) || isEndedElsewhere(password))) return desired
   // The Secret does not change at that time. With `appliedVersion`, the revocation would count as a repair.
-  return mapUnrevoked({ ...desired, appliedVersion: undefined }, (password, credential) =>
-    password.is === 'notIssued' && isOnServer(credential)
-      ? toExpired(password, credential, marker.expiresAt)
-      : password,
-  )
+  return mapUnrevoked({ ...desired, appliedVersion: undefined }, (password, credential) => {
+    if (isEndedElsewhere(password)) return toExpired(password, credential)
+    return password.is === 'notIssued' ? keepUntilExpiry(credential, marker, now) : password
+  })
+}
+
+/**
+ * Returns the desired password of an account whose Secret lacks the password on the server, because it was deleted or
+ * restored. The mint service does not know of that password, so the operator ends it at the expiry time in the marker.
+ */
+export function keepUntilExpiry(
+  credential: string | undefined,
+  { passwordId, passwords = [], expiresAt }: OwnershipMarker,
+  now: number,
+): DesiredPassword {
+  const unchanged = { is: 'notIssued' } as const
+  const isOnServer = passwordId !== undefined || passwords.some((each) => each.credential === credential)
+  return isOnServer && hasPassed(expiresAt, now) ? toExpired(unchanged, credential, expiresAt) : unchanged
 }
 
 /** Returns the step that applies a new, moved or removed end date to the password that the user has on the server. */

@@ -18,11 +18,15 @@ import type { ClusterStatus } from '../../../k8s/crds/account-set.ts'
 import { adviseOnOtherCluster } from '../../../k8s/crds/take-over.ts'
 import type { Sweep, SweepInput } from './context.ts'
 import { withMutex } from './mutex.ts'
+import { endOverduePasswords } from './overdue.ts'
 
 export interface Hold {
   /** The connection for the sweep. It checks each marker that it reads, and adds the holders to each that it writes. */
   readonly primary: Connection
-  /** Throws `OtherCluster` if the sweep must not write. Call it after the first read of the users. */
+  /**
+   * Throws `OtherCluster` if the sweep must not write, after ending the expired passwords (see `overdue.ts`). Call it after
+   * the first read of the users.
+   */
   readonly decide: () => Promise<void>
   /**
    * Adds the holders to the markers that lack them, and returns the next `status.cluster`. While `isRevoking`, only a
@@ -106,7 +110,7 @@ function toOtherCluster({ id, last }: Claim, { owner, endpoint }: SweepInput, { 
   const status =
     id === undefined ? undefined : { id, takeOver: toTakeOver(holders), ...(heldAt && { heldAt }) }
   const [namespace = '', name = ''] = owner.split('/').slice(-2)
-  const problem = 'Another cluster holds the users, so this one applies, revokes and expires nothing.'
+  const problem = 'Another cluster holds the users, so this one applies no password or revocation.'
   return new OtherCluster(`${problem} ${adviseOnOtherCluster({ namespace, name }, status?.takeOver)}`, status)
 }
 
@@ -142,10 +146,8 @@ function watchMarkers(evidence: Evidence, { primary, owner }: SweepInput): Conne
   }
 }
 
-async function decide(
-  evidence: Evidence,
-  { primary, owner, endpoint, holdMemory }: SweepInput,
-): Promise<void> {
+async function decide(evidence: Evidence, input: SweepInput): Promise<void> {
+  const { primary, owner, endpoint, holdMemory } = input
   const { claim, seen } = evidence
   // A new team member has no marker yet, and must not wait for those of a thousand others.
   if (evidence.hasReadUsers && seen.size === 0 && holdMemory.witness !== undefined)
@@ -157,6 +159,7 @@ async function decide(
       ? claim.hasServed
       : is === 'shares' || (holders[0] === claim.id && !claim.wasStopped)
   if (!isAsBefore) await evidence.readAll()
+  if (judgeClaim(claim, endpoint, [...seen.values()]).is === 'stops') await endOverduePasswords(input, seen)
   evidence.judge()
 }
 

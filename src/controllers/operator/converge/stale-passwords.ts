@@ -3,18 +3,15 @@
  * as after a restore of a Secret. The rest of the plan never sees such a password, nor the older revocations in its history.
  */
 import { ENDED_BY_DELETION, STALE_PASSWORD } from '../../../core/stale-password.ts'
-import { hasPassed } from '../../../credentials/secret/expiry-time.ts'
-import { shortDigest, valueId } from '../../../credentials/secret/value-location.ts'
+import { valueId } from '../../../credentials/secret/value-location.ts'
 import type { DesiredPassword, DualAccount } from '../../../databases/desired-user.ts'
 import type { FoundUser } from '../../../databases/found-user.ts'
 import type { OwnershipMarker, RecordedRevocation } from '../../../databases/ownership-marker.ts'
+import { keepUntilExpiry } from './end-date.ts'
 import type { Plan, PlanInput } from './plan-types.ts'
 import { findLaterRevocation } from './revocations.ts'
 
 type Input = Pick<PlanInput, 'desired' | 'found' | 'now'>
-
-/** A desired password that makes the plan keep whichever password the server has, as it does for a never minted account. */
-const UNCHANGED: DesiredPassword = { is: 'notIssued' }
 
 /** Replaces each stale password with what the marker records. Returns the same object if none is stale. */
 export function withoutStalePasswords({ desired, found, now }: Input): PlanInput['desired'] {
@@ -28,7 +25,7 @@ export function withoutStalePasswords({ desired, found, now }: Input): PlanInput
   }
   const accounts = password.accounts.map((account) => {
     const revocation = findRevocationOf(account.password, found, marker, now)
-    return revocation ? recordedAccount(account, found, marker, revocation) : account
+    return revocation ? recordedAccount(account, found, marker, revocation, now) : account
   })
   return accounts.some(({ isStale }) => isStale)
     ? { ...desired, password: { is: 'dual', accounts } }
@@ -64,29 +61,28 @@ function recordedPassword(
   revocation: RecordedRevocation,
   now: number,
 ): DesiredPassword {
-  const { passwordId, passwords = [], expiresAt, unfinishedRevokeId, revokeId } = marker
-  // No Secret has the newer password, so nothing else would expire it.
-  if (passwordId !== undefined && hasPassed(expiresAt, now)) {
-    const id = shortDigest('expiry', passwordId)
-    const { credential } = revocation
-    return { is: 'revoked', id, revocation: { credential, id, at: '', follows: [], isUndated: true } }
-  }
+  const { passwordId, passwords = [], unfinishedRevokeId, revokeId } = marker
   const hasNewerPassword = passwordId !== undefined || passwords.length > 0
-  if (hasNewerPassword && unfinishedRevokeId === undefined) return UNCHANGED
+  if (hasNewerPassword && unfinishedRevokeId === undefined)
+    return keepUntilExpiry(revocation.credential, marker, now)
   return { is: 'revoked', id: unfinishedRevokeId ?? revokeId ?? revocation.id }
 }
 
-/** With `dualPassword`: replaces an account's stale password. A newer one on the server is kept, or else it is revoked. */
+/** With `dualPassword`: replaces an account's stale password. A newer one is kept until it expires, or else it is revoked. */
 function recordedAccount(
   account: DualAccount,
   found: FoundUser,
   marker: OwnershipMarker,
   { id }: RecordedRevocation,
+  now: number,
 ): DualAccount {
   const hasNewerPassword = listAppliedPasswords(found, marker).some(
     ({ credential = account.credential }) => credential === account.credential,
   )
-  return { ...account, password: hasNewerPassword ? UNCHANGED : { is: 'revoked', id }, isStale: true }
+  const password = hasNewerPassword
+    ? keepUntilExpiry(account.credential, marker, now)
+    : ({ is: 'revoked', id } as const)
+  return { ...account, password, isStale: true }
 }
 
 /**
