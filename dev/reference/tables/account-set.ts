@@ -23,6 +23,6 @@ export const ACCOUNT_SET_REASONS: Readonly<Record<Reason, string>> = {
   NotPrepared:
     'The admin user [lacks a privilege](../databases/admin-user.md#troubleshooting-missing-privileges), even one that is required only for a future revocation, the server is too old, or the database does not exist yet, either on a new server or with `createDatabase`. The message explains the fix.',
   OtherCluster:
-    '[Another cluster holds the users](../operations/moving-to-another-cluster.md), so this one applies, revokes and expires nothing. The message has the command that takes them over.',
+    '[Another cluster holds the users](../operations/moving-to-another-cluster.md), so this one applies no password or revocation. In a separate environment, create the AccountSet again with `clusterName`. In a replacement, run the command in the message to take the users over.',
   CallFailed: 'A call to the Kubernetes API has failed, such as the write of an account Secret.',
 }

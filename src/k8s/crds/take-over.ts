@@ -9,14 +9,20 @@ const toTakeOverCommand = (
   value: string,
 ): string => `kubectl -n ${namespace} annotate --overwrite accountset ${name} ${TAKE_OVER}=${value}`
 
-/** Explains how to resolve a conflict between two clusters. `value` is undefined if this one cannot read its id. */
+/**
+ * Gives both remedies for a conflict between two clusters, because only the user knows whether this one replaces the other.
+ * The harmless one comes first. `value` is undefined if this cluster cannot read its id.
+ */
 export function adviseOnOtherCluster(
   set: Parameters<typeof toTakeOverCommand>[0],
   value: string | undefined,
 ): string {
+  const separate =
+    'If this is a separate environment, such as staging, delete this AccountSet and its account Secrets, and create it again with spec.server.clusterName and its own usernames.'
   const takeOver =
     value === undefined
-      ? 'To take the users over, first let the operator get the namespace kube-system by applying the ClusterRole and the ClusterRoleBinding mintonce:cluster-id.'
-      : `To take the users over, which replaces or revokes the other cluster's passwords, run: ${toTakeOverCommand(set, value)}`
-  return `See ${OTHER_CLUSTER_PAGE}. ${takeOver}`
+      ? 'first let the operator get the namespace kube-system by applying the ClusterRole and the ClusterRoleBinding mintonce:cluster-id.'
+      : `run: ${toTakeOverCommand(set, value)}`
+  const replacement = `If this cluster replaces the other one, take the users over, which replaces or revokes that cluster's passwords and stops its revocations. To do so, ${takeOver}`
+  return `See ${OTHER_CLUSTER_PAGE}. ${separate} ${replacement}`
 }

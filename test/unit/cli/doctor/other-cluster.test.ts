@@ -16,4 +16,5 @@ test.each([
   const lines = (await complaints(cluster)).filter((line) => line.includes('another cluster holds'))
   expect(lines).toEqual([expect.stringMatching(level)])
   expect(lines[0]).toContain(remedy)
+  expect(lines[0]).toContain('spec.server.clusterName')
 })
