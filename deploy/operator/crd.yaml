@@ -825,8 +825,8 @@ spec:
                               type: string
                 strayUsers:
                   description: >-
-                    Up to 20 users that can log in without an entry, and have this AccountSet's ownership marker or the name of
-                    one of its former users. See docs/reference/database-users.md#removed-users-that-reappear.
+                    Up to 20 users that can log in without an entry, and have the name of a former user, or the ownership marker of
+                    this AccountSet or of a deleted one. See docs/reference/database-users.md#removed-users-that-reappear.
                   type: array
                   items:
                     type: object
@@ -841,6 +841,9 @@ spec:
                           `Failed` means that manual intervention is required.
                         type: string
                         enum: [Pending, Failed]
+                      accountSet:
+                        description: The deleted AccountSet to which the user belonged. Absent for a user of this AccountSet.
+                        type: string
                       message:
                         description: How to revoke the password of this user.
                         type: string
@@ -988,8 +991,9 @@ spec:
                       type: string
                     takeOver:
                       description: >-
-                        Present if another cluster holds the users. To take them over, set the annotation
-                        `credentials.cozystack.io/take-over` to this value.
+                        Present if another cluster holds the users. If this cluster replaces that one, set the annotation
+                        `credentials.cozystack.io/take-over` to this value. A separate environment needs
+                        `spec.server.clusterName` instead.
                       type: string
                     isShared:
                       description: >-

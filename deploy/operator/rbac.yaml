@@ -45,7 +45,8 @@ subjects:
     name: mintonce-operator
     namespace: mintonce
 ---
-# The UID of kube-system identifies the cluster. This role stays bound cluster-wide in a restricted installation.
+# The UID of kube-system identifies the cluster. Getting a served namespace shows whether it was deleted, together with
+# the operator's RoleBinding. This role stays bound cluster-wide in a restricted installation.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:
@@ -56,7 +57,6 @@ metadata:
 rules:
   - apiGroups: [""]
     resources: [namespaces]
-    resourceNames: [kube-system]
     verbs: [get]
 ---
 apiVersion: rbac.authorization.k8s.io/v1

@@ -35,6 +35,15 @@ export interface OpenPerson extends OpenUser {
   readonly identity: Identity
 }
 
+export interface FoundOtherUsers extends OtherUsers {
+  /** Those whose AccountSet is gone (see `UserDirectory.isAbandoned`), each with the SQL that locks it. */
+  readonly abandoned?: readonly {
+    readonly username: string
+    readonly accountSet: string
+    readonly lockSql: string
+  }[]
+}
+
 /** The part of a result that applies to only one account of a user with `dualPassword`. */
 export type AccountResult = Partial<
   Pick<
@@ -99,7 +108,7 @@ export interface Converged {
    * The users outside the AccountSet that have access. Absent unless `countsOtherUsers` is set and the admin user may
    * read them.
    */
-  readonly otherUsers?: OtherUsers | undefined
+  readonly otherUsers?: FoundOtherUsers | undefined
   /**
    * Why the admin user would be unable to revoke one of the passwords, although all of them may work. The text includes
    * the fix.

@@ -32,16 +32,16 @@ const ENGINES = [
 ] as const
 
 let place: AccountSetPlace
-let fetch: Fetch
+let asOperator: Fetch
 beforeAll(async () => {
   place = await startAccountSetPlace()
   const access = await openCluster({ path: place.kubeconfig, context: undefined })
-  fetch = (request) => access.fetch(request)
+  asOperator = (request) => access.fetch(request)
 })
 afterAll(() => place?.stop())
 
 /** With `clusterId`, the operator believes that it runs in another cluster. */
-function runOperator(namespace: string, clusterId?: string) {
+function runOperator(namespace: string, clusterId?: string, fetch = asOperator) {
   const stopping = new AbortController()
   const outcomes: unknown[] = []
   const operator = startOperator({
@@ -63,6 +63,34 @@ function runOperator(namespace: string, clusterId?: string) {
   onTestFinished(stop)
   const reports = (...expected: readonly string[]) => expect.poll(() => outcomes, SOON).toEqual(expected)
   return { stop, reports, sets: operator.sets }
+}
+
+/** Binds a new user as a restricted installation binds the operator. */
+async function bindIn(namespace: string) {
+  async function kubectl(line: string): Promise<void> {
+    const { code, stderr } = await place.plane.kubectl(line.split(' '))
+    expect(code, stderr).toBe(0)
+  }
+  await kubectl(
+    `create clusterrolebinding ${namespace} --clusterrole=mintonce:cluster-id --user=${namespace}`,
+  )
+  await kubectl(
+    `-n ${namespace} create rolebinding operator --clusterrole=mintonce:operator --user=${namespace}`,
+  )
+  let namespaceReads = 0
+  async function fetch(request: Request): Promise<Response> {
+    request.headers.set('Impersonate-User', namespace)
+    // A watch outlives its permission until it times out.
+    const url = request.url.replace(/timeoutSeconds=\d+/, 'timeoutSeconds=1')
+    const response = await place.plane.adminFetch(new Request(url, request))
+    if (url.endsWith(`/namespaces/${namespace}`)) namespaceReads += 1
+    return response
+  }
+  return {
+    fetch,
+    unbind: () => kubectl(`-n ${namespace} delete rolebinding operator`),
+    countNamespaceReads: () => namespaceReads,
+  }
 }
 
 type Holder = Awaited<ReturnType<Site['hold']>>
@@ -124,6 +152,10 @@ async function openSite(
     .find(({ data }: Anything) => data.password)
     .metadata.name.replace(/\.account$/, '')
   const remove = () => place.admin.remove(path)
+  async function revoke(account: string, options = {}): Promise<void> {
+    const revoked = await place.mintonce.revoke({ namespace, name: `orders.${account}` }, options)
+    expect(revoked.ok || revoked.failure).toBe(true)
+  }
   return {
     namespace,
     path,
@@ -135,6 +167,7 @@ async function openSite(
     memberName,
     create,
     remove,
+    revoke,
     status,
     reaches,
     credential,
@@ -203,21 +236,106 @@ describe.each(ENGINES)('on $engine', { timeout: 300_000 }, ({ engine, start, pri
   })
 
   test('a deleted namespace is locked once its server is back, although the admin Secret went first', async () => {
-    const { namespace, network, operator, web, jane, member, reaches } = await openSite(
-      server,
-      'namespace',
-      privileges,
-    )
+    const site = await openSite(server, 'namespace', privileges, [{ name: 'leaked' }])
+    const { namespace, network, operator, web, jane, member, reaches } = site
+    const leaked = await site.hold('leaked')
     await place.admin.remove(`/api/v1/namespaces/${namespace}/secrets/admin`)
     await reaches('AdminSecretUnusable')
     network.set('resets')
+    await site.revoke('leaked')
     await place.admin.remove(`/api/v1/namespaces/${namespace}`)
     await expect.poll(() => place.admin.find(`/api/v1/namespaces/${namespace}`), SOON).toBeUndefined()
     expect(await accessOf(web, jane, member)).toEqual([IN, IN, IN])
 
     network.set('forwards')
     await operator.reports('Locked')
+    expect(await accessOf(web, jane, member, leaked)).toEqual([IN, OUT, OUT, OUT])
+  })
+
+  test('an operator that is stopped after a deletion locks the people, although the AccountSet returns', async () => {
+    const { namespace, operator, web, jane, member, remove, create, credential } = await openSite(
+      server,
+      'stopped',
+      privileges,
+    )
+    await remove()
+    await expect.poll(operator.sets, { ...SOON, interval: 20 }).toEqual([])
+    await operator.stop()
+    await create()
+    runOperator(namespace)
+    await expect
+      .poll(async () => (await credential('orders.jane')).status.conditions[0].reason, SOON)
+      .toBe('Stale')
     expect(await accessOf(web, jane, member)).toEqual([IN, OUT, OUT])
+  })
+
+  test('a namespace that is deleted after its RoleBinding is locked, but not for losing the RoleBinding', async () => {
+    const site = await openSite(server, 'unbound', privileges)
+    const { namespace, jane, member } = site
+    await site.operator.stop()
+    const user = await bindIn(namespace)
+    const operator = runOperator(namespace, undefined, user.fetch)
+    // Once it has applied a password, the operator has the admin credentials.
+    const web = await site.hold('web')
+    await user.unbind()
+    await expect.poll(user.countNamespaceReads, SOON).toBeGreaterThan(1)
+    expect([operator.sets().length, await accessOf(jane, member)]).toEqual([1, [IN, IN]])
+
+    await place.admin.remove(`/api/v1/namespaces/${namespace}`)
+    await operator.reports('Locked')
+    expect(await accessOf(web, jane, member)).toEqual([IN, OUT, OUT])
+  })
+
+  test('a revocation during an outage survives the deletion, and a restored one ends no newer password', async () => {
+    const site = await openSite(server, 'outage', privileges, [
+      { name: 'leaked' },
+      { name: 'lost' },
+      { name: 'restored' },
+    ])
+    const secrets = `/api/v1/namespaces/${site.namespace}/secrets`
+    const restored = `${secrets}/orders.restored.account`
+    await site.hold('restored')
+    await site.revoke('restored', { waitSeconds: 30 })
+    const backup = await place.admin.get(restored)
+    const holders = [await site.hold('leaked'), await site.hold('lost'), await site.hold('restored')]
+
+    site.network.set('resets')
+    await site.reaches('Unreachable')
+    await place.admin.change(restored, (secret) => {
+      secret.data = backup.data
+      secret.metadata.annotations = backup.metadata.annotations
+    })
+    await site.revoke('leaked')
+    await site.revoke('lost')
+    await expect
+      .poll(async () => (await site.status()).users, SOON)
+      .toContainEqual(expect.objectContaining({ credential: 'orders.lost', state: 'Pending' }))
+    await site.remove()
+    await expect.poll(site.operator.sets, SOON).toEqual([])
+    await place.admin.remove(`${secrets}/orders.lost.account`)
+    site.network.set('forwards')
+    await site.operator.reports('Locked')
+    expect(await accessOf(site.web, ...holders)).toEqual([IN, OUT, OUT, IN])
+    expect((await site.credential('orders.leaked')).status.lockedAt).toBeDefined()
+  })
+
+  test('the next AccountSet and doctor report the user of a retired application, and the remedy works', async () => {
+    const { namespace, operator, web, remove } = await openSite(server, 'retired', privileges)
+    await remove()
+    await operator.reports('Locked')
+    await place.createSet(namespace, 'billing', [{ name: 'bill', ...privileges }], { engine })
+    const listStrays = async () => (await place.admin.get(`${setsIn(namespace)}/billing`)).status?.strayUsers
+    // The earlier tests have left such users too, in namespaces that this operator does not serve.
+    await expect
+      .poll(listStrays, SOON)
+      .toMatchObject([{ username: web.username, accountSet: `${namespace}/orders` }])
+    const findings = await findDeletedSets(namespace)
+    const { problem, remedy } = findings.find(({ reason }) => reason === 'StrayUser')
+    expect([problem, await web.access()]).toEqual([expect.stringContaining(`${namespace}/orders`), IN])
+
+    await server.asAdmin(remedy.split('as an administrator: ')[1])
+    await expect.poll(listStrays, SOON).toBeUndefined()
+    expect((await web.access()).password).toBe(false)
   })
 
   test('doctor reports what a stopped operator has left, a copy changes nothing, and the remedy works', async () => {
@@ -285,6 +403,25 @@ describe.each(ENGINES)('on $engine', { timeout: 300_000 }, ({ engine, start, pri
     runOperator(namespace)
     await expect.poll(again.access, SOON).toEqual(OUT)
   })
+
+  test.runIf(engine === 'mariadb')(
+    'a dual password that is revoked during an outage is locked, unless its other password is in use',
+    async () => {
+      const entries = ['rotated', 'ended'].map((name) => ({ name, dualPassword: true }))
+      const site = await openSite(server, 'pair', privileges, entries)
+      const holders = []
+      for (const account of ['rotated-a', 'rotated-b', 'ended-a', 'ended-b'])
+        holders.push(await site.hold(account))
+      site.network.set('resets')
+      await site.reaches('Unreachable')
+      for (const account of ['rotated-a', 'ended-a', 'ended-b']) await site.revoke(account)
+      await site.remove()
+      await expect.poll(site.operator.sets, SOON).toEqual([])
+      site.network.set('forwards')
+      await site.operator.reports('Locked')
+      expect(await accessOf(...holders.slice(1))).toEqual([IN, OUT, OUT])
+    },
+  )
 
   test.runIf(engine === 'mariadb')(
     'a dual password is locked only if both of its passwords expire',

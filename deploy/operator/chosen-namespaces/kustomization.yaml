@@ -1,4 +1,4 @@
-# Removes the cluster-wide permissions of the operator, except for getting Logins and the namespace kube-system. Bind the
+# Removes the cluster-wide permissions of the operator, except for getting Logins and namespaces. Bind the
 # ClusterRole mintonce:operator in each namespace that has AccountSets, and list those namespaces with --namespace. See
 # docs/installation/restricting-namespaces.md.
 # In each namespace that has teams, also bind the ClusterRole mintonce:people to the ServiceAccount mintonce.

@@ -67,7 +67,7 @@ function checkProgress(
   )
   if (ready.status === 'True') return warnings
   if (ready.reason === 'OtherCluster') {
-    const problem = 'another cluster holds its users, so nothing is applied, revoked or expired here'
+    const problem = 'another cluster holds its users, so no password or revocation is applied here'
     return [error(ready.reason, object, problem, adviseOnOtherCluster(metadata, status?.cluster?.takeOver))]
   }
   // A new server may still be starting.
@@ -112,11 +112,13 @@ function warnOfSharedUsers({ metadata, status }: AccountSet): readonly CheckResu
 
 /** Warns about users that can still log in without an entry. The operator's message is used as the remedy. */
 const warnOfStrayUsers = ({ metadata, status }: AccountSet): readonly CheckResult[] =>
-  (status?.strayUsers ?? []).map(({ username, message }) =>
+  (status?.strayUsers ?? []).map(({ username, accountSet, message }) =>
     warning(
       'StrayUser',
       nameOf(metadata),
-      `its user ${quote(username)} can still log in, but has no entry`,
+      accountSet === undefined
+        ? `its user ${quote(username)} can still log in, but has no entry`
+        : `the user ${quote(username)} of the deleted AccountSet ${quote(accountSet)} can log in to its database`,
       message,
     ),
   )

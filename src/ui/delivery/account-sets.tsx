@@ -121,7 +121,7 @@ function Reports({
 
 const StrayUsers = ({ users }: { readonly users: readonly StrayUser[] }) => (
   <Card title="Stray users">
-    <p class="muted">These users belong to this AccountSet and can still log in, but are not in its spec.</p>
+    <p class="muted">These users can still log in, but no AccountSet has an entry for them.</p>
     <ul class="users">
       {users.map(({ username, state, message }) => (
         <li key={username}>

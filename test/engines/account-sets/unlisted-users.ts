@@ -1,8 +1,9 @@
 /** Every user who can log in appears in one list of the status. A stray account at another host is in two. */
 import { describe, expect, test, vi } from 'vitest'
 import { admits, isAlive } from '../../support/databases/logins.ts'
+import { RESYNC_MS } from '../../support/in-memory/operator-world.ts'
 import type { Anything } from '../../support/kube.ts'
-import { createShop } from './access-kit.ts'
+import { createShop, superuserOf } from './access-kit.ts'
 import { type Kit, OWNER } from './kit.ts'
 import { createSet, outsideChanges, printedSql } from './whole-reconciliation.ts'
 
@@ -29,6 +30,32 @@ function testLists(kit: Kit): void {
       name: nameOf(gone.username),
       accountSet: 'db/a0',
     })
+  })
+
+  test("reports a retired application's user that gets into a new database of the same name", async () => {
+    const endpoint = { ...(await superuserOf(kit)), database: 'retired', createDatabase: true }
+    const account = { access: 'owner', role: undefined, privileges: undefined } as Anything
+    const retired = await createSet(kit, { account, endpoint })
+    const old = await retired.mint()
+    await asAdmin(`DROP DATABASE retired ${kit.isPostgresql ? 'WITH (FORCE)' : ''}`)
+    await asAdmin('CREATE DATABASE retired')
+
+    const set = await createSet(kit, { endpoint: { ...endpoint, createDatabase: false } })
+    const findNeighbor = (owner: string) => (owner === `db/${retired.name}` ? 'missing' : 'unserved')
+    const reconcile = () => set.reconcile({ ...set.watched(), findNeighbor })
+    set.clock.aheadMs += RESYNC_MS
+    await reconcile()
+    // A new password does not wait for the search, and must not clear its result.
+    set.storeMint('app', {}, await kit.verifierOf('New-1'))
+    await reconcile()
+    const { strayUsers } = set.status()
+    expect(strayUsers).toMatchObject([{ username: retired.username, accountSet: `db/${retired.name}` }])
+    expect([set.ready().status, await old.works()]).toEqual(['True', true])
+
+    await asAdmin(printedSql(strayUsers?.[0]?.message))
+    set.clock.aheadMs += RESYNC_MS
+    await reconcile()
+    expect([set.status().strayUsers, await old.works()]).toEqual([undefined, false])
   })
 
   test('warns when a removed name can log in without its marker, until the printed SQL has run', async () => {

@@ -715,9 +715,10 @@ spec:
                       markers named a cluster.
                     type: boolean
                   takeOver:
-                    description: Present if another cluster holds the users. To take
-                      them over, set the annotation `credentials.cozystack.io/take-over`
-                      to this value.
+                    description: Present if another cluster holds the users. If this
+                      cluster replaces that one, set the annotation `credentials.cozystack.io/take-over`
+                      to this value. A separate environment needs `spec.server.clusterName`
+                      instead.
                     type: string
                 required:
                 - id
@@ -926,10 +927,14 @@ spec:
                 type: object
               strayUsers:
                 description: Up to 20 users that can log in without an entry, and
-                  have this AccountSet's ownership marker or the name of one of its
-                  former users. See docs/reference/database-users.md#removed-users-that-reappear.
+                  have the name of a former user, or the ownership marker of this
+                  AccountSet or of a deleted one. See docs/reference/database-users.md#removed-users-that-reappear.
                 items:
                   properties:
+                    accountSet:
+                      description: The deleted AccountSet to which the user belonged.
+                        Absent for a user of this AccountSet.
+                      type: string
                     message:
                       description: How to revoke the password of this user.
                       type: string
@@ -1269,8 +1274,6 @@ metadata:
 rules:
 - apiGroups:
   - ""
-  resourceNames:
-  - kube-system
   resources:
   - namespaces
   verbs:

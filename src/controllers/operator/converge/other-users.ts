@@ -9,7 +9,7 @@ import { Outage, Rejection } from '../../../databases/errors.ts'
 import type { AccountRow, OtherUserRow } from '../../../databases/found-user.ts'
 import { findUsernameProblem, SERVERS } from '../../../databases/index.ts'
 import { listOpenUsers, readMarker, toOpenUser } from '../../../databases/ownership-marker.ts'
-import type { OpenUser } from '../../../databases/results.ts'
+import type { FoundOtherUsers, OpenUser } from '../../../databases/results.ts'
 import type { OtherUsers } from '../../../k8s/crds/account-set.ts'
 import { listDatabases, type Sweep, type SweepInput } from './context.ts'
 
@@ -122,15 +122,30 @@ function toForeign(
  * Summarizes the users that can log in but that no AccountSet manages. Returns undefined if the query is rejected, because
  * this information must not delay a revocation.
  */
-export async function findOtherUsers(input: SweepInput): Promise<OtherUsers | undefined> {
+export async function findOtherUsers(input: SweepInput): Promise<FoundOtherUsers | undefined> {
   try {
     const isNeighbor = (owner: string) => input.directory?.managesServer(owner) === true
     const rows = await input.primary.findOtherUsers(input.owner, listDatabases(input), isNeighbor)
-    return summarize(rows, input.directory)
+    const abandoned = listAbandoned(rows, input)
+    return { ...summarize(rows, input.directory), ...(abandoned.length > 0 && { abandoned }) }
   } catch (error) {
     if (error instanceof Rejection) return undefined
     throw error
   }
+}
+
+function listAbandoned(
+  rows: readonly OtherUserRow[],
+  { directory, endpoint }: SweepInput,
+): NonNullable<FoundOtherUsers['abandoned']> {
+  return rows.flatMap(({ username, host, note }) => {
+    const { owner, clusters } = readMarker(note) ?? {}
+    if (owner === undefined || !directory?.isAbandoned?.(owner, clusters?.[0])) return []
+    // The row of an entry with that name already reports the user.
+    if (directory.isListed(username)) return []
+    const lockSql = SERVERS[endpoint.engine].lockSql(username, host === undefined ? [] : [host])
+    return { username, accountSet: owner, lockSql }
+  })
 }
 
 const isAtOtherHost = ({ host = '%' }: OtherUserRow): boolean => host !== '%'

@@ -1,6 +1,6 @@
 /**
- * Locks the users of a deleted AccountSet whose passwords nothing could expire any more: its team members, and each account
- * whose password has an expiry time. It finds them by their ownership markers, because the Secrets may be gone too.
+ * Locks the users of a deleted AccountSet whose passwords nothing could end any more: its team members, and each account
+ * whose password has an expiry time or was revoked. It finds them by their ownership markers, because the Secrets may be gone too.
  */
 import { toTimestamp } from '../../../core/text.ts'
 import { SECRET_SUFFIX } from '../../../credentials/naming.ts'
@@ -11,17 +11,19 @@ import type { DesiredUser } from '../../../databases/desired-user.ts'
 import { toClaim } from '../../../databases/holder.ts'
 import type { OpenUser } from '../../../databases/results.ts'
 import type { AccountSet } from '../../../k8s/crds/account-set.ts'
-import { summarizeSecret } from '../kubernetes/account-secret.ts'
+import { type AccountSecret, summarizeSecret } from '../kubernetes/account-secret.ts'
 import { undatedRevocation } from '../kubernetes/history.ts'
 import { ownerOf } from './desired-state.ts'
 import { clusterNow, type OperatorServices } from './services.ts'
 import type { Problem } from './status.ts'
+import { isRevokedIn } from './unapplied-revocations.ts'
 
 /** A sweep has the highest priority until it has locked its users, so a large one would delay other revocations. */
 const BATCH = 20
 
 export interface Locking {
   readonly set: AccountSet
+  readonly secrets: readonly AccountSecret[]
   readonly database: Database
   /** Asked before each write, because a lock cannot be undone. */
   readonly isStillDeleted: () => Promise<boolean>
@@ -37,8 +39,8 @@ export interface Locked {
   readonly whyOpen: string | undefined
 }
 
-/** Whether to lock the user. One without a password has an unfinished revocation, as after an earlier attempt. */
-const isDue = ({ identity, expiresAt, canLogIn, passwordId, passwordIds = [] }: OpenUser): boolean =>
+/** Whether the marker alone shows that the user must be locked. One without a password has an unfinished revocation, as after an earlier attempt. */
+const isDueByMarker = ({ identity, expiresAt, canLogIn, passwordId, passwordIds = [] }: OpenUser): boolean =>
   identity !== undefined ||
   expiresAt !== undefined ||
   (!canLogIn && passwordId === undefined && passwordIds.length === 0)
@@ -47,7 +49,8 @@ export async function lockUsers(
   services: OperatorServices,
   locking: Locking,
 ): Promise<Locked | { readonly problem: Problem }> {
-  const { set, database, onServer } = locking
+  const { set, secrets, database, onServer } = locking
+  const isDue = (user: OpenUser) => isDueByMarker(user) || isRevokedIn(set, secrets, user)
   const options: ReconcileOptions = {
     claim: { ...toClaim(set, await services.cluster.getId(), () => false), isDeleted: true },
     clusterNow: () => clusterNow(services),
@@ -87,11 +90,16 @@ export async function lockUsers(
 
 function toEnded(
   { username, identity, passwordIds }: OpenUser,
-  { set, isStillDeleted }: Locking,
+  { set, secrets, isStillDeleted }: Locking,
 ): DesiredUser {
   // Every attempt and every operator replica uses the same id, so that each continues the work of the others.
   const id = shortDigest('deletion', set.metadata.uid)
-  const revocation = { ...undatedRevocation(id), isDeletion: true } as const
+  // An operator that is stopping may lock a user within the second in which its password was minted.
+  const times = secrets.filter((secret) => secret.username === username).map(({ writtenAt }) => writtenAt)
+  const revocation = {
+    ...undatedRevocation(id, { writtenAt: times.toSorted().at(-1) }),
+    isDeletion: true,
+  } as const
   const revoked = { password: { is: 'revoked', id, revocation }, secretVersion: '' } as const
   // One account stands for both of a dual password.
   const dual = { is: 'dual', accounts: [{ ...revoked, credential: '', fullRevokeId: id }] } as const

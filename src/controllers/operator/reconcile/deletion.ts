@@ -8,11 +8,13 @@ import { toServerAddress } from '../../../databases/holder.ts'
 import { CallError, describeError } from '../../../k8s/client/call-error.ts'
 import type { AccountSet } from '../../../k8s/crds/account-set.ts'
 import { fullName } from '../../../k8s/crds/login.ts'
+import type { AccountSecret } from '../kubernetes/account-secret.ts'
 import { KEEP_CREDENTIALS_MS } from './database-cache.ts'
 import { lockUsers, recordLocks } from './deleted-users.ts'
 import { ownerOf } from './desired-state.ts'
 import type { Memory } from './reconcile.ts'
 import type { OperatorServices } from './services.ts'
+import type { DeletedSecrets } from './unapplied-revocations.ts'
 
 const RETRY_MS = 10_000
 
@@ -20,16 +22,18 @@ const RETRY_MS = 10_000
 export interface Remembered extends Pick<Memory, 'databaseCache' | 'lastServer'> {
   /** The latest reconciliation, which may still be setting passwords. */
   readonly reconciling?: Promise<unknown>
+  readonly deletedSecrets?: DeletedSecrets | undefined
 }
 
 export interface DeletionServices extends OperatorServices {
   readonly signal: AbortSignal
   /** Limits the deletions in progress, because each keeps its AccountSet in memory. */
   readonly maxPerNamespace: number
-  /** Returns the AccountSet that the watch has for NAMESPACE/NAME. */
+  /** Returns the AccountSet and the Secrets that the watches have for NAMESPACE/NAME. */
   readonly findWatched: (key: string) => {
     readonly set: AccountSet | undefined
     readonly memory: Remembered | undefined
+    readonly secrets: readonly AccountSecret[]
   }
 }
 
@@ -38,6 +42,8 @@ interface Deletion {
   readonly memory: Remembered
   /** The ids that its server has had. PostgreSQL's changes at each restart. */
   readonly serverIds: Set<string | undefined>
+  /** The last version that was seen of each account Secret, by Credential. The Secrets may be deleted too. */
+  readonly secrets: Map<string, AccountSecret>
   /** Whether an AccountSet of this name was deleted again, and still has time to return. */
   readonly isPostponed: () => boolean
   database?: Database
@@ -60,7 +66,9 @@ export function createDeletions(services: DeletionServices) {
     const isPostponed = () =>
       !services.signal.aborted &&
       listNeighbors().some((each) => each.isWaiting && each.set.metadata.name === name)
-    const deletion = { set, memory, serverIds: new Set<string | undefined>(), isPostponed, isWaiting: true }
+    const [serverIds, secrets] = [new Set<string | undefined>(), new Map(memory.deletedSecrets)]
+    const deletion = { set, memory, serverIds, secrets, isPostponed, isWaiting: true }
+    updateSecrets(services, deletion)
     const hasRoom = listNeighbors().length < services.maxPerNamespace
     running.set(
       deletion,
@@ -69,6 +77,11 @@ export function createDeletions(services: DeletionServices) {
   }
 
   return { begin, finish: () => Promise.all(running.values()) }
+}
+
+function updateSecrets({ findWatched }: DeletionServices, { set, secrets }: Deletion): void {
+  for (const secret of findWatched(fullName(set.metadata)).secrets)
+    if (secret.team === undefined) secrets.set(secret.credential, secret)
 }
 
 const TOO_MANY: Attempt = {
@@ -117,6 +130,8 @@ const WITHOUT_LOCKING: Readonly<Partial<Record<Fate, Attempt>>> = {
 
 async function attempt(services: DeletionServices, deletion: Deletion): Promise<Attempt> {
   const { set, memory, serverIds } = deletion
+  updateSecrets(services, deletion)
+  const secrets = [...deletion.secrets.values()]
   const isStillDeleted = async () => !WITHOUT_LOCKING[await findFate(services, deletion)]
   const early = WITHOUT_LOCKING[await findFate(services, deletion)]
   if (early) return early
@@ -125,7 +140,13 @@ async function attempt(services: DeletionServices, deletion: Deletion): Promise<
   if ('problem' in reached) return unfinished(reached.problem.message)
   deletion.database ??= services.openDatabase({ ...reached.endpoint, createDatabase: false })
   const onServer = (id: string) => void serverIds.add(id)
-  const locked = await lockUsers(services, { set, database: deletion.database, isStillDeleted, onServer })
+  const locked = await lockUsers(services, {
+    set,
+    secrets,
+    database: deletion.database,
+    isStillDeleted,
+    onServer,
+  })
   if ('problem' in locked)
     return locked.problem.reason === 'OtherCluster'
       ? { outcome: 'OtherCluster' }

@@ -12,9 +12,10 @@ export interface LastServer {
 
 /**
  * Returns the last server of the AccountSet that an ownership marker names. The result is `missing` if that AccountSet
- * does not exist, and `unknown` until the operator has reconciled it, or if it is absent while the watches do not work.
+ * does not exist, `unserved` if the operator does not watch its namespace, and `unknown` until the operator has reconciled
+ * it, or if it is absent while its watch does not work.
  */
-export type FindNeighbor = (owner: string) => LastServer | 'missing' | 'unknown'
+export type FindNeighbor = (owner: string) => LastServer | 'missing' | 'unserved' | 'unknown'
 
 export function nextLastServer(before: LastServer | undefined, serverId: string, now: number): LastServer {
   const hasChanged = before !== undefined && before.serverId !== serverId
@@ -31,7 +32,7 @@ export function managesSameServer(
   owner: string,
   neighbor: ReturnType<FindNeighbor>,
 ): boolean {
-  if (neighbor === 'missing') return false
+  if (neighbor === 'missing' || neighbor === 'unserved') return false
   if (neighbor !== 'unknown') {
     if (neighbor.serverId === own?.serverId) return true
     // The ids differ. That proves another server, unless the neighbor last connected before this AccountSet's id changed.
@@ -39,4 +40,21 @@ export function managesSameServer(
   }
   // `orphaned` has the users whose AccountSet was found to be missing or to manage another server.
   return !status?.otherUsers?.orphaned?.some(({ accountSet }) => accountSet === owner)
+}
+
+/**
+ * Whether this operator would serve the AccountSet of an ownership marker, but it is gone. The users of another cluster, or of
+ * an operator for other namespaces, may well be in use. While that is unknown, the answer comes from the last status.
+ */
+export function isAbandoned(
+  { spec, status }: AccountSet,
+  clusterId: string | undefined,
+  { owner, holder }: { readonly owner: string; readonly holder: string | undefined },
+  neighbor: ReturnType<FindNeighbor>,
+): boolean {
+  // An owner is [CLUSTER/]NAMESPACE/NAME.
+  const hasSameClusterName = owner.split('/').at(-3) === spec.server.clusterName
+  if (clusterId === undefined || holder !== clusterId || !hasSameClusterName) return false
+  if (neighbor !== 'unknown') return neighbor === 'missing'
+  return status?.strayUsers?.some(({ accountSet }) => accountSet === owner) === true
 }

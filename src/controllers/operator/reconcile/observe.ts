@@ -22,7 +22,7 @@ export interface Watched {
   readonly revocationWaiting?: AbortSignal
   /** Called after the Secrets have been listed. While the watches do not work, it lets the next AccountSet list its own. */
   readonly onListed?: (() => void) | undefined
-  /** Looks up another AccountSet. If this is absent, every other AccountSet counts as missing. */
+  /** Looks up another AccountSet. If this is absent, every other AccountSet counts as `unserved`. */
   readonly findNeighbor?: FindNeighbor
 }
 

@@ -5,9 +5,15 @@
  */
 
 import type { Repair } from '../../../databases/database.ts'
-import type { Converged } from '../../../databases/results.ts'
+import type { Converged, FoundOtherUsers } from '../../../databases/results.ts'
 import { isConflict } from '../../../k8s/client/call-error.ts'
-import type { AccountSet, Removals, TeamStatus, UserStatus } from '../../../k8s/crds/account-set.ts'
+import type {
+  AccountSet,
+  OtherUsers,
+  Removals,
+  TeamStatus,
+  UserStatus,
+} from '../../../k8s/crds/account-set.ts'
 import { prepareConvergeRequest, type ServerMemory, type Work } from './converge-options.ts'
 import type { DatabaseCache } from './database-cache.ts'
 import {
@@ -285,13 +291,16 @@ function collectFindings(
     removed,
     adminUserId: converged?.adminUserId,
     repairs: listRepairs(set, repairLog, now),
-    otherUsers: converged?.otherUsers ?? set.status?.otherUsers,
+    otherUsers: converged?.otherUsers ? withoutAbandoned(converged.otherUsers) : set.status?.otherUsers,
     poolerAuth: set.spec.server.poolerAuth && (converged ?? set.status)?.poolerAuth,
     replicas: (converged ?? set.status)?.replicas,
     adminIsSuperuser: converged?.adminIsSuperuser ?? set.status?.adminIsSuperuser,
     cluster: ('problem' in answer ? answer.problem : answer).cluster ?? set.status?.cluster,
   }
 }
+
+/** The status reports those as stray users. */
+const withoutAbandoned = ({ abandoned: _abandoned, ...others }: FoundOtherUsers): OtherUsers => others
 
 const toConverged = (answer: Answer): Converged | undefined => ('problem' in answer ? undefined : answer)
 

@@ -2,14 +2,15 @@
  * Handles stray users, which can log in or still have a session, but have no entry. The operator locks one only if it has
  * this AccountSet's ownership marker, and its password is known to be revoked or expired. The others get a warning if they
  * can log in, because they may belong to an AccountSet of the same name in another cluster. A *foreign* user has only the
- * name of a former user, without the marker, and is never locked.
+ * name of a former user, without the marker, and is never locked. Neither is an *abandoned* user, whose marker names an
+ * AccountSet that is gone: its application may be running, as after a wrong prune.
  */
 import { AT_OTHER_HOST, REMOVED_NAME } from '../../../core/stored-phrases.ts'
 import { parseTimestamp } from '../../../core/text.ts'
 import { shortDigest } from '../../../credentials/secret/value-location.ts'
 import type { Repair } from '../../../databases/database.ts'
 import { type DesiredUser, indexByUser } from '../../../databases/desired-user.ts'
-import type { OpenUser, UserResult } from '../../../databases/results.ts'
+import type { FoundOtherUsers, OpenUser, UserResult } from '../../../databases/results.ts'
 import type { AccountSet, Removals, StrayUser } from '../../../k8s/crds/account-set.ts'
 import type { OperatorCluster } from '../kubernetes/cluster.ts'
 import { undatedRevocation } from '../kubernetes/history.ts'
@@ -92,7 +93,8 @@ export async function convergeAndLockStrays(
       state,
       message: `It had a password again, although ${cause}. ${message}`,
     })),
-    ...warnings.sort((a, b) => (a.username < b.username ? -1 : 1)),
+    ...warnings.toSorted(byUsername),
+    ...listAbandoned(set, answer.otherUsers, isListed).toSorted(byUsername),
   ]
   const strayUsers = rows.filter(
     (row, index) => rows.findIndex(({ username }) => username === row.username) === index,
@@ -198,6 +200,23 @@ const listLastForeign = (
     ({ username, message }) =>
       [REMOVED_NAME, AT_OTHER_HOST].some((start) => message.startsWith(start)) && !isListed(username),
   )
+
+const byUsername = (a: StrayUser, b: StrayUser): number => (a.username < b.username ? -1 : 1)
+
+/** Returns the warnings about abandoned users. Without a thorough search, those of the last status stay. */
+function listAbandoned(
+  { status }: AccountSet,
+  otherUsers: FoundOtherUsers | undefined,
+  isListed: ConvergeRequest['isListed'],
+): readonly StrayUser[] {
+  if (otherUsers === undefined)
+    return (status?.strayUsers ?? []).filter(({ username, accountSet }) => accountSet && !isListed(username))
+  return (otherUsers.abandoned ?? []).map(({ username, accountSet, lockSql }) => {
+    const what = `It can log in, but its AccountSet ${accountSet} no longer exists, so nothing rotates or revokes its password.`
+    const remedy = `If an application still uses it, create that AccountSet again. Otherwise, lock it as an administrator: ${lockSql}`
+    return { username, accountSet, message: `${what} ${remedy}` }
+  })
+}
 
 function describeForeign({ wasRemoved, lockSql }: NonNullable<OpenUser['foreign']>): string {
   const unrelated =

@@ -133,6 +133,7 @@ export const TEAM_STATUS = {
 export const STRAY_USER = {
   username: String,
   state: String,
+  accountSet: String,
   message: String,
 }
 

@@ -333,8 +333,9 @@ export interface AccountSetStatus {
    */
   readonly teams?: readonly TeamStatus[]
   /**
-   * Up to 20 users that can log in without an entry, and have this AccountSet's ownership marker or the
-   * name of one of its former users. See docs/reference/database-users.md#removed-users-that-reappear.
+   * Up to 20 users that can log in without an entry, and have the name of a former user, or the
+   * ownership marker of this AccountSet or of a deleted one. See
+   * docs/reference/database-users.md#removed-users-that-reappear.
    */
   readonly strayUsers?: readonly StrayUser[]
   readonly removed?: Removals
@@ -623,6 +624,10 @@ export interface StrayUser {
    */
   readonly state?: 'Pending' | 'Failed'
   /**
+   * The deleted AccountSet to which the user belonged. Absent for a user of this AccountSet.
+   */
+  readonly accountSet?: string
+  /**
    * How to revoke the password of this user.
    */
   readonly message: string
@@ -762,8 +767,9 @@ export interface ClusterStatus {
    */
   readonly heldAt?: string
   /**
-   * Present if another cluster holds the users. To take them over, set the annotation
-   * `credentials.cozystack.io/take-over` to this value.
+   * Present if another cluster holds the users. If this cluster replaces that one, set the annotation
+   * `credentials.cozystack.io/take-over` to this value. A separate environment needs
+   * `spec.server.clusterName` instead.
    */
   readonly takeOver?: string
   /**

@@ -16,7 +16,7 @@ const MINUTE_MS = 60_000
 const wait = (milliseconds = 10) => vi.advanceTimersByTimeAsync(milliseconds)
 
 /** An AccountSet with `size` members who can log in. Only the host other.example.org leads to another server. */
-async function start(size = 1) {
+async function start(size = 1, namespaces: readonly string[] = []) {
   const db = Object.assign(serverInMemory(), { isDown: false, password: 'admin-password' })
   const other = serverInMemory()
   db.overrides.findRoles = async (names) => names.map((name) => ({ name, canLogIn: false }))
@@ -37,10 +37,15 @@ async function start(size = 1) {
   await world.settle()
 
   /** `set` is the stored AccountSet, and `denial` the status with which reading it fails. */
-  const api = { set: world.set() as Anything, denial: undefined as number | undefined }
+  const api = {
+    set: world.set() as Anything,
+    denial: undefined as number | undefined,
+    readNamespace: () => Response.json({ metadata: {} }),
+  }
   let watch: ReadableStreamDefaultController | undefined
   async function fetch({ url }: Request): Promise<Response> {
     const isSecrets = url.includes('/secrets?')
+    if (url.endsWith('/namespaces/db')) return api.readNamespace()
     if (api.denial) return Response.json({}, { status: api.denial })
     function open(stream: ReadableStreamDefaultController): void {
       if (!isSecrets) watch = stream
@@ -58,7 +63,7 @@ async function start(size = 1) {
   }
   const stop = new AbortController()
   onTestFinished(() => stop.abort())
-  const operator = startOperator({ ...world.services, cluster, fetch, namespaces: [], signal: stop.signal })
+  const operator = startOperator({ ...world.services, cluster, fetch, namespaces, signal: stop.signal })
   await wait()
 
   const send = (type: string, object: object) =>
@@ -188,6 +193,21 @@ test.each([403, 404, 500])('a list that fails with %i is not a deletion', async 
   relist()
   await wait(15 * MINUTE_MS)
   expect([countLocked(), outcomes()]).toEqual([0, []])
+})
+
+test.each([
+  ['is terminating', 200, { metadata: { deletionTimestamp: '2030-01-01T00:00:00Z' } }, 1],
+  ['is missing', 404, { details: { name: 'db' } }, 1],
+  ['exists', 200, { metadata: {} }, 0],
+  ['gets a 404 from a proxy', 404, {}, 0],
+  ['may not be read', 403, {}, 0],
+  ['cannot be read', 500, {}, 0],
+])('a denied list in a namespace that %s', async (_, status, body, locked) => {
+  const { api, relist, countLocked } = await start(1, ['db'])
+  Object.assign(api, { denial: 403, readNamespace: () => Response.json(body, { status }) })
+  relist()
+  await wait(MINUTE_MS)
+  expect(countLocked()).toBe(locked)
 })
 
 test.each([

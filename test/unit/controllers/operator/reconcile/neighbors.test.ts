@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest'
 import {
+  isAbandoned,
   managesSameServer,
   nextLastServer,
 } from '../../../../../src/controllers/operator/reconcile/neighbors.ts'
@@ -27,6 +28,25 @@ test.each([
     const answers = [false, true].map((wasOrphaned) =>
       managesSameServer(setWith(wasOrphaned), own, OWNER, neighbor),
     )
+    expect(answers).toEqual(expected)
+  },
+)
+
+test.each([
+  ['is missing', OWNER, ['blue'], 'missing', [true, true]],
+  ['exists', OWNER, ['blue'], steady, [false, false]],
+  ['is in a namespace that is not served', OWNER, ['blue'], 'unserved', [false, false]],
+  ['is absent while its watch is broken', OWNER, ['blue'], 'unknown', [false, true]],
+  ['has moved to another cluster', OWNER, ['green', 'blue'], 'missing', [false, false]],
+  ['is in an unknown cluster', OWNER, [], 'missing', [false, false]],
+  ['has another clusterName', `green/${OWNER}`, ['blue'], 'missing', [false, false]],
+] as const)(
+  'determines whether a user is abandoned if its AccountSet %s',
+  (_, owner, clusters, neighbor, expected) => {
+    const answers = [[], [{ accountSet: owner }]].map((strayUsers) => {
+      const set = { spec: { server: {} }, status: { strayUsers } } as unknown as AccountSet
+      return isAbandoned(set, 'blue', { owner, holder: clusters[0] }, neighbor)
+    })
     expect(answers).toEqual(expected)
   },
 )
