@@ -103,3 +103,26 @@ test('closes as many child tables, and then inspects them without a write', { ti
   )
   expect(await allowedOf(jane, ['TABLE t1', `TABLE t${TABLES}`])).toEqual([])
 })
+
+test('finds the views of thousands of hidden tables', { timeout: LIMIT_MS }, async ({ annotate }) => {
+  const server = await startPostgresql('debian', { settings: DEFAULT_SETTINGS })
+  onTestFinished(server.stop)
+  const { shop, migrate } = await createCompany(createKit('postgresql', () => server))
+  for (const access of ['read', 'write'] as const) await shop.add({ access })
+  await shop.apply()
+  await migrate('CREATE SCHEMA raw; REVOKE ALL ON SCHEMA raw FROM $DB_read, $DB_write')
+  await migrate(`DO $$ BEGIN FOR i IN 1..${TABLES / 5} LOOP
+    EXECUTE format('CREATE TABLE raw.t%1$s (id int); CREATE VIEW raw.v%1$s AS TABLE raw.t%1$s UNION TABLE raw.t1;
+      CREATE VIEW v%1$s AS TABLE raw.v%1$s; CREATE TABLE t%1$s (id int); ALTER TABLE t%1$s ENABLE ROW LEVEL SECURITY;
+      CREATE FUNCTION f%1$s() RETURNS int SECURITY DEFINER SET search_path = public, pg_temp LANGUAGE sql AS ''TABLE t%1$s''', i);
+    IF i % 50 = 0 THEN COMMIT; END IF;
+  END LOOP; END $$`)
+  await migrate('CREATE MATERIALIZED VIEW stored AS SELECT f1()')
+
+  const started = performance.now()
+  const warnings = await shop.warnings()
+  await annotate(`an inspection took ${Math.round(performance.now() - started)} ms`)
+  expect(
+    warnings.filter((warning) => /namely public\.stored, public\.v1, .* and \d{4} more/.test(warning)),
+  ).toHaveLength(2)
+})

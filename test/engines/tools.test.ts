@@ -99,7 +99,7 @@ test('on PostgreSQL, an owner restores a dump, and a hidden table stays hidden',
   await owner.query('CREATE TABLE salaries AS SELECT 42 AS amount')
   await owner.query('REVOKE ALL ON salaries FROM app_read')
   expect(await whoReads()).toEqual([false, true])
-  await owner.query(codeOf('#access-hide-table'))
+  await owner.query('REVOKE ALL ON salaries FROM app_write')
   expect(await whoReads()).toEqual([false, false])
 
   await dumpAndRestore(bin, 'DELETE FROM salaries')

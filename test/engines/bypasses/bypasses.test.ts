@@ -3,11 +3,12 @@ import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { isAlive } from '../../support/databases/logins.ts'
 import { installPostgresql, startPostgresql } from '../../support/databases/postgresql.ts'
+import { scriptsIn } from '../../support/databases/printed-scripts.ts'
 import { type Client, type DatabaseServer, HOST } from '../../support/databases/server.ts'
 import { succeed } from '../../support/processes/command.ts'
 import { allowedOf, may, startListener, superuserOf } from '../account-sets/access-kit.ts'
 import { createKit, type Kit } from '../account-sets/kit.ts'
-import { paste } from '../account-sets/printed-sql.ts'
+import { paste, warningWith } from '../account-sets/printed-sql.ts'
 import { startRotatingPooler } from '../rotating-pooler.ts'
 import { createCompany, NOTHING } from './company.ts'
 
@@ -38,13 +39,14 @@ const PURGE = `CREATE TABLE stock AS SELECT 1 AS n;
   CREATE FUNCTION purge() RETURNS void LANGUAGE sql ${DEFINER} AS 'DELETE FROM stock';`
 const ROUTINES = `${PURGE}
   CREATE PROCEDURE "purge ""all"""(int) LANGUAGE sql ${DEFINER} AS 'DELETE FROM stock';
-  CREATE FUNCTION sign_in() RETURNS int LANGUAGE sql ${DEFINER} AS 'SELECT 1';
+  CREATE FUNCTION sign_in() RETURNS int ${DEFINER} BEGIN ATOMIC UPDATE stock SET n = 1; SELECT 1; END;
+  CREATE FUNCTION clean_up() RETURNS void LANGUAGE plpgsql ${DEFINER} AS 'BEGIN PERFORM PURGE(); END';
   CREATE FUNCTION stable_purge() RETURNS void STABLE LANGUAGE sql ${DEFINER} AS 'SELECT purge()';
   CREATE FUNCTION next_number() RETURNS int LANGUAGE sql ${DEFINER} AS 'UPDATE stock SET n = n + 1 RETURNING n';
   CREATE TABLE invoices (n int DEFAULT next_number());
   CREATE FUNCTION stamp() RETURNS trigger LANGUAGE plpgsql ${DEFINER} AS 'BEGIN RETURN NEW; END';
   CREATE TRIGGER stamp BEFORE INSERT ON invoices FOR EACH ROW EXECUTE FUNCTION stamp();`
-const MOVED = ['SELECT purge()', 'CALL "purge ""all"""(1)', 'SELECT sign_in()']
+const MOVED = ['SELECT purge()', 'CALL "purge ""all"""(1)', 'SELECT sign_in()', 'SELECT clean_up()']
 const ROUTINE_WRITES = [...MOVED, 'INSERT INTO invoices DEFAULT VALUES']
 
 /** One policy calls its helper directly, and the other through a function, which leaves no dependency. */
@@ -184,7 +186,7 @@ function testOtherReaders(kit: Kit, source: 'debian' | 'conda-forge'): void {
 }
 
 function testRoutines(kit: Kit): void {
-  test('without policies, a member loses the volatile definer routines, and the status lists the others', async () => {
+  test('without policies, a member loses the definer routines that write, and the status lists all of them', async () => {
     const listener = await startListener(kit)
     const { owner, migrate, inspect, logIn, addUser } = await createCompany(kit, listener.endpoint)
     const jane = await logIn()
@@ -196,7 +198,12 @@ function testRoutines(kit: Kit): void {
 
     expect(await inspect()).toMatchObject({
       bypasses: ['DefinerRoutine'],
-      warnings: [expect.stringContaining('namely public.next_number(), public.stable_purge(). ')],
+      warnings: [
+        expect.stringContaining('namely public.next_number(), public.stable_purge(). '),
+        expect.stringMatching(
+          /are closed to .* namely public."purge ""all"""\(integer\), public.clean_up\(\), public.purge\(\), public.sign_in\(\)\. /,
+        ),
+      ],
     })
     const kept = ['SELECT report()', 'SELECT next_number()', 'SELECT stable_purge()']
     expect(await allowedOf(jane, [...MOVED, ...kept])).toEqual(kept)
@@ -205,6 +212,41 @@ function testRoutines(kit: Kit): void {
     listener.writes.length = 0
     await inspect()
     expect(listener.writes).toEqual([])
+  })
+
+  test.each(['before', 'after'])(
+    'a member and an entry keep the routines that only select if the entry is added %s them',
+    async (order) => {
+      const { shop, migrate, inspect, logIn } = await createCompany(kit)
+      const jane = await logIn()
+      const addEntry = () =>
+        shop.add({ access: 'read' }).then((entry) => shop.apply().then(() => shop.enter(entry)))
+      const early = order === 'before' ? await addEntry() : undefined
+      await migrate(`CREATE TABLE stock AS SELECT 1 AS n, now() AS updated_at;
+        CREATE FUNCTION total() RETURNS bigint LANGUAGE sql ${DEFINER} AS 'SELECT sum(n) FROM stock';
+        CREATE FUNCTION age() RETURNS interval LANGUAGE plpgsql ${DEFINER} AS 'BEGIN RETURN clock_timestamp() - (SELECT updated_at FROM stock); END';
+        CREATE FUNCTION size() RETURNS bigint ${DEFINER} RETURN (SELECT count(*) FROM stock)`)
+      await inspect()
+      const entry = early ?? (await addEntry())
+      expect((await inspect()).warnings).toEqual([
+        expect.stringContaining('namely public.age(), public.size(), public.total(). '),
+      ])
+      for (const session of [jane, entry])
+        await expectAll(session, ['SELECT total()', 'SELECT age()', 'SELECT size()'])
+    },
+  )
+
+  test('a later entry finds a closed routine in its status, with the GRANT that opens it', async () => {
+    const { shop, migrate, inspect, logIn } = await createCompany(kit)
+    await logIn()
+    await migrate(PURGE)
+    await inspect()
+    const entry = await shop.add({ access: 'read' })
+    const [grant] = scriptsIn(await warningWith(shop, 'public.purge()'))
+    const session = await shop.enter(entry)
+    expect(await may(session, 'SELECT purge()')).toBe(false)
+    await paste(kit, shop.name, `: ${grant}`)
+    expect([await may(session, 'SELECT purge()'), await inspect()]).toEqual([true, NOTHING])
   })
 
   test('with policies, no routine moves, because a policy may need it', async () => {
@@ -264,6 +306,24 @@ function testViews(kit: Kit): void {
     expect([bypasses, warnings]).toEqual([
       ['View'],
       [expect.stringContaining(`namely ${leaking.join(', ')}. `)],
+    ])
+  })
+
+  test('a view is reported only for the access level that gains rows or columns through it', async () => {
+    const { shop, migrate } = await createCompany(kit)
+    for (const access of ['read', 'write'] as const) await shop.add({ access })
+    await shop.apply()
+    await migrate(`CREATE TABLE people (name text, phone text); REVOKE ALL ON people FROM $DB_read; GRANT SELECT (name) ON people TO $DB_read;
+      CREATE VIEW names AS SELECT name FROM people; CREATE VIEW headcount AS SELECT count(*) FROM people;
+      CREATE VIEW cards AS SELECT name, to_json(people) FROM people;
+      CREATE VIEW masked AS SELECT left(phone, 3) FROM people; GRANT REFERENCES ON masked TO $DB_mintonce WITH GRANT OPTION;
+      CREATE VIEW above_masked AS TABLE masked;
+      CREATE TABLE posts (tenant text); ${secure('posts')} CREATE POLICY everybody ON posts FOR SELECT USING (true);
+      CREATE VIEW all_posts AS TABLE posts; CREATE MATERIALIZED VIEW stored_posts AS TABLE posts;
+      CREATE TABLE shared (); ${secure('shared', 'true) WITH CHECK (true')} CREATE VIEW all_shared AS TABLE shared`)
+    expect((await shop.warnings()).filter((warning) => warning.includes('through views'))).toEqual([
+      expect.stringMatching(/_read" .* namely public\.cards\. /),
+      expect.stringMatching(/_write" .* namely public\.all_posts\. /),
     ])
   })
 }

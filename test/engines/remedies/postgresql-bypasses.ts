@@ -20,6 +20,11 @@ const CALLS = [`SELECT ${ODD}(1)`, 'CALL tidy()']
 const VIEWS = `SET ROLE $DB_owner; CREATE TABLE notes AS SELECT 1 AS id; ALTER TABLE notes ENABLE ROW LEVEL SECURITY;
   CREATE VIEW ${ODD} AS TABLE notes; CREATE MATERIALIZED VIEW stored AS TABLE notes`
 const VIEW_QUERIES = [`TABLE ${ODD}`, 'TABLE stored']
+const DEFINER = 'SECURITY DEFINER SET search_path = public, pg_temp'
+const OF_NOTES = `SET ROLE $DB_owner; CREATE TABLE notes (); ALTER TABLE notes ENABLE ROW LEVEL SECURITY;
+  CREATE PROCEDURE tidy() ${DEFINER} LANGUAGE sql AS 'DELETE FROM notes'`
+/** What the operator leaves when it closes a routine. */
+const CLOSED = `${ROUTINES}; GRANT EXECUTE ON ROUTINE ${ODD}, tidy TO $DB_write; REVOKE EXECUTE ON ROUTINE ${ODD}, tidy FROM PUBLIC`
 
 /** Expects which of `read` and `write` can run the statements. */
 const allows =
@@ -88,12 +93,44 @@ export const BYPASS_REMEDIES: readonly Remedy[] = [
     uses: allows(['read', 'write'], CALLS),
   },
   {
+    title: 'a bypass through a definer routine is closed to write too',
+    printedBy: 'bypasses/routines.ts describe',
+    says: 'can call SECURITY DEFINER routines',
+    cause: OF_NOTES,
+    script: CLOSE,
+    uses: allows([], ['CALL tidy()']),
+  },
+  {
+    title: 'a bypass through a definer routine is accepted only for write',
+    printedBy: 'bypasses/routines.ts describe',
+    says: '_write" can call SECURITY DEFINER routines',
+    cause: OF_NOTES,
+    script: ACCEPT,
+    follow: (application) => runRemedy(application, '_read" can call', CLOSE),
+    uses: allows(['write'], ['CALL tidy()']),
+  },
+  {
+    title: 'closed routines are opened',
+    printedBy: 'bypasses/routines.ts describeClosed',
+    says: 'are closed to the role',
+    cause: CLOSED,
+    uses: allows(['read', 'write'], CALLS),
+  },
+  {
+    title: 'closed routines are to stay closed',
+    printedBy: 'bypasses/routines.ts describeClosed',
+    says: 'are closed to the role',
+    cause: CLOSED,
+    script: 1,
+    uses: allows(['write'], CALLS),
+  },
+  {
     title: 'a bypass through views is closed',
     printedBy: 'bypasses/views.ts describe',
     says: 'through views',
     cause: VIEWS,
     script: CLOSE,
-    uses: allows(['write'], VIEW_QUERIES),
+    uses: allows([], VIEW_QUERIES),
   },
   {
     title: 'a bypass through views is accepted',

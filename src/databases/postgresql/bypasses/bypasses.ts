@@ -27,14 +27,13 @@ export async function closeBypasses(
 ): Promise<Bypasses> {
   const all: Inspected[] = []
   // The marker role tells a hidden table from a new one, and records what the owner has accepted.
-  if (context.catalog.roles.markerRole.marker !== undefined) {
-    all.push(await inspectPartitions(context, level, sources))
-    if (level === 'read') all.push(await inspectRoutines(context, sources), await inspectViews(context))
-  }
+  if (context.catalog.roles.markerRole.marker !== undefined)
+    for (const inspect of [inspectPartitions, inspectRoutines, inspectViews])
+      all.push(await inspect(context, level, sources))
   const findings = all.flatMap(({ finding }) => finding ?? [])
   return {
     reasons: findings.map(({ reason }) => reason),
-    warnings: findings.map(({ message }) => message),
+    warnings: [...findings.map(({ message }) => message), ...all.flatMap(({ notice }) => notice ?? [])],
     staysClosed: all.flatMap(({ staysClosed }) => staysClosed ?? []),
     isUnfinished: all.some(({ failures = [] }) => failures.some(isBusy)),
   }

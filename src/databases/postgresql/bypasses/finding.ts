@@ -11,6 +11,8 @@ import { toPrintable } from '../printed-sql.ts'
 export interface Inspected {
   /** Absent if nothing is left for the owner to decide. */
   readonly finding?: { readonly reason: Bypass; readonly message: string } | undefined
+  /** A warning about objects that are closed, and so are no bypass. */
+  readonly notice?: string | undefined
   /** A condition on the relation `c`: it would be a bypass, so no warning may advise granting it. */
   readonly staysClosed?: string | undefined
   /** The objects that the operator has tried and failed to close. */
@@ -38,8 +40,8 @@ export function toAccept({ catalog }: DatabaseContext, level: Level, relations: 
   return `GRANT ${privilege} ON ${relations} TO ${identifier(catalog.roles.markerRole.name)}${isGrantable ? ' WITH GRANT OPTION' : ''}`
 }
 
-/** A message repeats its names up to four times, and must fit into the status even if each character takes three bytes. */
-const NAMED_CHARACTERS = 600
+/** A message repeats its names up to five times, and must fit into the status even if each character takes three bytes. */
+const NAMED_CHARACTERS = 450
 
 /** The first few of the objects' names, for a sentence and for SQL. `count` is how many those are. */
 export function nameFirst(objects: readonly { readonly name: string }[]) {
@@ -65,25 +67,6 @@ export function adviseOnPublic(
   return example
     ? ` Closing also requires that you revoke SELECT from PUBLIC, as on ${toPrintable(example.name)}.`
     : ''
-}
-
-/** A condition on the policy `p`: it applies to the role with this oid. The oid 0 is PUBLIC. */
-export const appliesTo = (id: string): string =>
-  `EXISTS (SELECT FROM unnest(polroles) role WHERE CASE role WHEN 0 THEN TRUE ELSE pg_has_role(${id}, role, 'USAGE') END)`
-
-/**
- * A condition on the table `c`: row-level security may keep the access level from some rows, because no policy with
- * USING (true) gives it all of them. pg_get_expr gets no relation, which it would lock.
- */
-export function restrictsRows({ catalog }: DatabaseContext, level: Level): string {
-  const ofLevel = `pg_policy p WHERE polrelid = c.oid AND ${appliesTo(roleId(catalog.roles[level].name))}`
-  const [covers, affects] =
-    level === 'read'
-      ? ["polcmd IN ('*', 'r')", "polcmd IN ('*', 'r')"]
-      : ["polcmd = '*' AND polwithcheck IS NULL", 'TRUE']
-  return `(relrowsecurity AND (EXISTS (SELECT FROM ${ofLevel} AND NOT polpermissive AND ${affects})
-    OR NOT EXISTS (SELECT FROM ${ofLevel} AND polpermissive AND ${covers}
-      AND CASE WHEN starts_with(polqual::text, '{CONST') THEN pg_get_expr(polqual, 0) = 'true' END)))`
 }
 
 export const toOids = (objects: readonly { readonly id: string }[]): string =>

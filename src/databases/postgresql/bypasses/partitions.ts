@@ -8,23 +8,21 @@
 import { type DatabaseObject, grantInBatches, IS_LOCKABLE, type Ungranted } from '../batches.ts'
 import { identifier } from '../client.ts'
 import { type DatabaseContext, type Level, type Source, whereIs, whereToRun } from '../database-context.ts'
-import { isMarked } from '../level-privileges.ts'
 import { isGranted, RELATION_NAME, RELATIONS, roleId } from '../objects.ts'
 import { printSql } from '../printed-sql.ts'
 import { toRevokeOnRelations } from '../scripts.ts'
 import { mayActAs } from '../set-role.ts'
-import { isNew } from '../source-progress.ts'
 import {
   adviseOnPublic,
   type Inspected,
   IS_PUBLIC,
   isAccepted,
   nameFirst,
-  restrictsRows,
   toAccept,
   toOids,
 } from './finding.ts'
 import { hasOnlyTeamsInRead } from './losers.ts'
+import { isHidden, ROW_PRIVILEGES, restrictsRows } from './restrictions.ts'
 
 interface Guard {
   readonly id: string
@@ -70,23 +68,6 @@ export async function inspectPartitions(
   }
 }
 
-/**
- * A condition on the relation `c`: somebody has taken it or its schema away from the access level. A table that is still due,
- * or whose owner the levels do not cover, was never granted.
- */
-function isHidden(context: DatabaseContext, level: Level, sources: readonly Source[]): string {
-  const role = roleId(context.catalog.roles[level].name)
-  const wasGranted = [
-    isMarked(context, 'relacl'),
-    ...sources.map(
-      (source) =>
-        `relowner = ${roleId(source.name)}${source.kind === 'legacy' ? '' : ` AND NOT (${isNew(context, source)})`}`,
-    ),
-  ]
-  return `(NOT has_table_privilege(${role}, c.oid, 'SELECT') AND (${wasGranted.join(' OR ')})
-    OR NOT has_schema_privilege(${role}, n.oid, 'USAGE') AND ${isMarked(context, 'nspacl')})`
-}
-
 function findGuards(context: DatabaseContext, level: Level, sources: readonly Source[]) {
   const hidden = isHidden(context, level, sources)
   return context.query<Guard>(`
@@ -102,11 +83,12 @@ function findGuards(context: DatabaseContext, level: Level, sources: readonly So
 const ANCESTORS = `ARRAY(WITH RECURSIVE up (id) AS (SELECT inhparent FROM pg_inherits WHERE inhrelid = c.oid
   UNION SELECT unnest(ARRAY(SELECT inhparent FROM pg_inherits WHERE inhrelid = id)) FROM up) TABLE up)`
 
-/** A condition on the relation `c`: the access level can read it, and bypasses one of the guards that way. */
+/** A condition on the relation `c`: the access level can get at its rows, and bypasses one of the guards that way. */
 function isOpen(context: DatabaseContext, level: Level, guards: readonly Guard[]): string {
   const { name } = context.catalog.roles[level]
   const hidden = guards.filter(({ isHidden }) => isHidden)
-  return `(${isGranted('relacl', name, 'SELECT')} OR ${IS_PUBLIC}) AND has_schema_privilege(${roleId(name)}, n.oid, 'USAGE')
+  const granted = ROW_PRIVILEGES[level].split(', ').map((privilege) => isGranted('relacl', name, privilege))
+  return `(${granted.join(' OR ')} OR ${IS_PUBLIC}) AND has_schema_privilege(${roleId(name)}, n.oid, 'USAGE')
     AND ${ANCESTORS} && CASE WHEN relrowsecurity THEN ${toOids(hidden)} ELSE ${toOids(guards)} END`
 }
 

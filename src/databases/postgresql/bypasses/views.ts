@@ -1,91 +1,75 @@
 /**
- * Reports the views through which `read` bypasses row-level security. A view reads as its owner, who is usually exempt from
- * the table's policies. The operator never closes one, because that is often the purpose of the view.
+ * Reports the views through which an access level bypasses a restriction. A view reads and writes as its owner, who has every
+ * table and is usually exempt from its policies. The operator never closes one, because that is often the purpose of the view.
  */
 import { identifier } from '../client.ts'
-import { type DatabaseContext, whereIs, whereToRun } from '../database-context.ts'
-import { isAdministrative, isGranted, RELATION_NAME, RELATIONS, roleId } from '../objects.ts'
+import { type DatabaseContext, type Level, type Source, whereIs, whereToRun } from '../database-context.ts'
+import { isAdministrative, RELATION_NAME, RELATIONS, roleId } from '../objects.ts'
 import { printSql } from '../printed-sql.ts'
 import { isServiceRoleId } from '../supabase.ts'
 import {
   adviseOnPublic,
-  appliesTo,
   type Inspected,
   IS_PUBLIC,
   isAccepted,
   nameFirst,
-  restrictsRows,
   toAccept,
   toOids,
 } from './finding.ts'
+import { withReached } from './restrictions.ts'
 
 interface View {
   readonly id: string
   readonly name: string
-  readonly isReadable: boolean
+  readonly isOpen: boolean
   readonly isPublic: boolean
   readonly isAccepted: boolean
 }
 
-/** A condition on a view: it reads as its caller, even within another view. */
-const isInvoker = (view: string): string => `EXISTS (SELECT FROM pg_options_to_table(${view}.reloptions)
-  WHERE CASE option_name WHEN 'security_invoker' THEN option_value::boolean END)`
-
-/** A condition on the view `v` and the table `t`: the view's owner sees rows that the role `read` may not. */
-const ownerSeesMore = (read: string): string => `(NOT t.relrowsecurity
-  OR EXISTS (SELECT FROM pg_roles WHERE oid = v.relowner AND (rolsuper OR rolbypassrls))
-  OR NOT t.relforcerowsecurity AND pg_has_role(v.relowner, t.relowner, 'USAGE')
-  OR EXISTS (SELECT FROM pg_policy p WHERE polrelid = t.oid AND polpermissive AND polcmd IN ('*', 'r')
-    AND ${appliesTo('v.relowner')} AND NOT ${appliesTo(read)}))`
-
 /**
- * Finds the views that bypass row-level security, whether or not `read` has them.
- *
- * `secured` has the restricted tables, and their children that lack row-level security. `reached` leads from each such `base`
- * up through the views above it. The view that names the table decides whose policies apply, unless a materialized view has
- * stored what its own owner saw. `escalations.ts` reports an admin's view of a table that itself has row-level security.
+ * Finds the views that bypass a restriction, whether or not the access level has them. `escalations.ts` reports an admin's view
+ * of a table that itself has row-level security.
  */
-function findBypassing(context: DatabaseContext) {
-  const { name } = context.catalog.roles.read
-  const role = roleId(name)
-  return context.query<View>(`
-    WITH RECURSIVE secured (id) AS (
-      SELECT c.oid FROM pg_class c WHERE ${restrictsRows(context, 'read')}
-      UNION SELECT inhrelid FROM pg_inherits JOIN secured ON inhparent = id
-        WHERE NOT (SELECT relrowsecurity FROM pg_class WHERE oid = inhrelid)
-    ), reached (id, base, bypasses) AS (
-      SELECT id, id, FALSE FROM secured
-      UNION SELECT v.oid, base, bypasses OR (id = base OR v.relkind = 'm') AND NOT ${isInvoker('v')} AND ${ownerSeesMore(role)}
-      FROM reached JOIN pg_depend d ON (d.classid, d.refclassid, d.refobjid) = ('pg_rewrite'::regclass, 'pg_class'::regclass, id)
-        JOIN pg_rewrite w ON w.oid = d.objid AND ev_type = '1' AND ev_class <> id
-        JOIN pg_class v ON v.oid = ev_class JOIN pg_class t ON t.oid = base
-    )
-    SELECT c.oid::text AS id, ${RELATION_NAME} AS name, ${IS_PUBLIC} AS "isPublic", ${isAccepted(context, 'read')} AS "isAccepted",
-      (${isGranted('relacl', name, 'SELECT')} OR ${IS_PUBLIC}) AND has_schema_privilege(${role}, n.oid, 'USAGE') AS "isReadable"
-    FROM ${RELATIONS} AND NOT ${isInvoker('c')} AND NOT ${isServiceRoleId('relowner', context.desiredAccess.owners)}
-      AND c.oid IN (SELECT id FROM reached WHERE bypasses)
-      AND NOT (${isAdministrative('relowner')} AND c.oid IN (SELECT id FROM reached JOIN pg_class t ON t.oid = base WHERE t.relrowsecurity))
+function findBypassing(context: DatabaseContext, level: Level, sources: readonly Source[]) {
+  const role = roleId(context.catalog.roles[level].name)
+  const mayModify =
+    level === 'write' ? `relkind = 'v' AND has_table_privilege(${role}, c.oid, 'UPDATE, DELETE')` : 'FALSE'
+  return context.query<View>(`${withReached(context, level, sources)}
+    SELECT id::text, found.* FROM (
+      SELECT id, bool_or(secured IS NOT NULL) AS has_policies, bool_or(limits_reading AND bypasses) AS shows_rows,
+        bool_and(is_offered OR NOT bypasses) AS is_offered
+      FROM reached WHERE kind = 'view' GROUP BY id HAVING bool_or(bypasses)) bypassing,
+    LATERAL (
+      SELECT ${RELATION_NAME} AS name, ${IS_PUBLIC} AS "isPublic", is_offered OR ${isAccepted(context, level)} AS "isAccepted",
+        has_schema_privilege(${role}, n.oid, 'USAGE')
+          AND (shows_rows AND has_any_column_privilege(${role}, c.oid, 'SELECT') OR ${mayModify}) AS "isOpen"
+      FROM ${RELATIONS} AND c.oid = id AND NOT ${isServiceRoleId('relowner', context.desiredAccess.owners)}
+        AND NOT (has_policies AND ${isAdministrative('relowner')}) OFFSET 0) found
     ORDER BY name`)
 }
 
-export async function inspectViews(context: DatabaseContext): Promise<Inspected> {
-  const views = await findBypassing(context)
-  const closed = views.filter(({ isReadable }) => !isReadable)
-  const open = views.filter(({ isReadable, isAccepted }) => isReadable && !isAccepted)
+export async function inspectViews(
+  context: DatabaseContext,
+  level: Level,
+  sources: readonly Source[],
+): Promise<Inspected> {
+  const views = await findBypassing(context, level, sources)
+  const closed = views.filter(({ isOpen }) => !isOpen)
+  const open = views.filter(({ isOpen, isAccepted }) => isOpen && !isAccepted)
   return {
-    finding: describe(context, open),
+    finding: describe(context, level, open),
     staysClosed: closed.length > 0 ? `c.oid = ANY(${toOids(closed)})` : undefined,
   }
 }
 
-function describe(context: DatabaseContext, open: readonly View[]): Inspected['finding'] {
+function describe(context: DatabaseContext, level: Level, open: readonly View[]): Inspected['finding'] {
   if (open.length === 0) return undefined
   const { text, sql, aboutOthers } = nameFirst(open)
-  const role = identifier(context.catalog.roles.read.name)
-  const harm = `The role ${role} can bypass row-level security${whereIs(context)} through views that read as their owner, namely ${text}.${aboutOthers}`
-  const close = printSql([`REVOKE SELECT ON ${sql} FROM ${role}`])
+  const role = identifier(context.catalog.roles[level].name)
+  const harm = `The role ${role} can reach hidden tables or bypass row-level security${whereIs(context)} through views, namely ${text}.${aboutOthers}`
+  const close = printSql([`REVOKE ALL ON ${sql} FROM ${role}`])
   return {
     reason: 'View',
-    message: `${harm}${adviseOnPublic(open)} To close them for every user with that role, run ${whereToRun(context, 'their owner')}: ${close} To accept them, run: ${printSql([toAccept(context, 'read', sql)])}`,
+    message: `${harm}${adviseOnPublic(open)} To close them for every user with that role, including applications, run ${whereToRun(context, 'their owner')}: ${close} To accept them, run: ${printSql([toAccept(context, level, sql)])}`,
   }
 }
