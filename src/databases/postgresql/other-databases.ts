@@ -1,6 +1,7 @@
 /** Roles belong to the whole server. This finds the databases that a role reaches, but that the AccountSet does not list. */
 import { type DesiredAccess, databasesOf } from '../access.ts'
 import { identifier, type Query } from './client.ts'
+import { adviseOwnOwner, type Context } from './copied-database.ts'
 import type { DatabaseContext, Level } from './database-context.ts'
 import type { TableOwner } from './findings.ts'
 import { toRevokeAll } from './scripts.ts'
@@ -26,11 +27,24 @@ const OWNED_ELSEWHERE = `
 export const findOtherDatabases = (query: Query, desiredAccess: DesiredAccess, roles: readonly string[]) =>
   query<OtherDatabase>(OWNED_ELSEWHERE, [roles, databasesOf(desiredAccess)])
 
-export const describeOtherDatabase = ({ role, name, isOwner }: OtherDatabase): string =>
+const describeOtherDatabase = ({ role, name, isOwner }: OtherDatabase): string =>
   `The role ${identifier(role)} also owns ${isOwner ? '' : 'objects in '}the database ${identifier(name)}, which this AccountSet does not list.`
 
-export const ADVISE_ON_OTHER_DATABASE =
+const ADVISE_ON_OTHER_DATABASE =
   'If one is a copy of the other, as staging is of production, give the copy and its objects their own owner with ALTER … OWNER TO. Do not use REASSIGN OWNED, which also moves whole databases. Add that database to server.additionalDatabases only if these accounts are meant to use it.'
+
+/** Explains why the accounts should not start to use a role that reaches another database, and what to do instead. */
+export const describeSharedOwner = async (
+  context: Context,
+  other: OtherDatabase,
+  harm: string,
+): Promise<string> =>
+  [
+    describeOtherDatabase(other),
+    harm,
+    ADVISE_ON_OTHER_DATABASE,
+    ...(await adviseOwnOwner(context, other.role)),
+  ].join(' ')
 
 /**
  * Suggests the `server.owners` line that makes the owners of these groups sources. A non-admin that also owns an unlisted
@@ -38,9 +52,10 @@ export const ADVISE_ON_OTHER_DATABASE =
  * gets a warning. This database's owner is left out only if it owns another whole database.
  */
 export async function adviseOwners(
-  { query, desiredAccess, catalog }: Pick<DatabaseContext, 'query' | 'desiredAccess' | 'catalog'>,
+  context: Context,
   groups: readonly TableOwner[],
 ): Promise<{ readonly advice: string; readonly suggested: readonly string[] }> {
+  const { query, desiredAccess, catalog } = context
   const ordinary = groups.filter((group) => !group.isAdministrative).map(({ owner }) => owner)
   const shared = (await findOtherDatabases(query, desiredAccess, ordinary)).filter(
     ({ role, isOwner }) => isOwner || role !== catalog.database?.owner,
@@ -49,12 +64,8 @@ export async function adviseOwners(
     .map(({ owner }) => owner)
     .filter((owner) => !shared.some(({ role }) => role === owner))
   const owners = [...new Set([...desiredAccess.owners, ...suggested])].map((role) => JSON.stringify(role))
-  const sentences = shared
-    .slice(0, 1)
-    .map(
-      (other) =>
-        `${describeOtherDatabase(other)} Listing that role in server.owners could let an account change or delete data there. ${ADVISE_ON_OTHER_DATABASE}`,
-    )
+  const harm = 'Listing that role in server.owners could let an account change or delete data there.'
+  const sentences = shared[0] ? [await describeSharedOwner(context, shared[0], harm)] : []
   if (suggested.length > 0) sentences.push(`Add this line to spec.server: owners: [${owners.join(', ')}]`)
   return { advice: sentences.join(' '), suggested }
 }
@@ -97,6 +108,6 @@ export async function warnOfLeftDatabase(
   ])
   return rows.map(
     (database) =>
-      `The role ${identifier(name)} still has privileges in the database ${identifier(database.name)}, which server.additionalDatabases does not list. List it, or run there as a superuser: ${toRevokeAll(name)}`,
+      `The role ${identifier(name)} still has privileges in the database ${identifier(database.name)}, which server.additionalDatabases does not list. List it, or run there as a superuser: ${toRevokeAll(database.name, [name])}`,
   )
 }

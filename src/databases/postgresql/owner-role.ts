@@ -4,7 +4,7 @@ import type { AdminUser } from './admin-user.ts'
 import { identifier, type Query } from './client.ts'
 import { type DatabaseContext, isMainDatabase, whereIs, whereToRun } from './database-context.ts'
 import { type Catalog, runInTransaction } from './level-roles.ts'
-import { ADVISE_ON_OTHER_DATABASE, describeOtherDatabase, findOtherDatabases } from './other-databases.ts'
+import { describeSharedOwner, findOtherDatabases } from './other-databases.ts'
 import { printSql } from './printed-sql.ts'
 import { admitPublicOwner, findPublicOwner } from './public-schema.ts'
 import { findActors, mayActAs, runAs } from './set-role.ts'
@@ -55,7 +55,7 @@ export async function chooseOwner(
     // databases that the operator has created, even after they leave the list.
     if (!other?.isOwner || databaseOwner === owner.name) return { role: databaseOwner }
     const harm = 'An account that acts as that role could change or delete data there.'
-    return { failure: `${describeOtherDatabase(other)} ${harm} ${ADVISE_ON_OTHER_DATABASE}` }
+    return { failure: await describeSharedOwner({ query, adminUser, desiredAccess, catalog }, other, harm) }
   }
   return owner.rejection === undefined ? { role: owner.name } : { failure: owner.rejection }
 }

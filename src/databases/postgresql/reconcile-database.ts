@@ -5,6 +5,7 @@ import type { LevelReport, LevelReports } from '../access.ts'
 import { Blocked } from '../errors.ts'
 import { type Bypasses, closeBypasses } from './bypasses/bypasses.ts'
 import { identifier } from './client.ts'
+import { warnOfCopiedRoles } from './copied-database.ts'
 import {
   type DatabaseContext,
   isMainDatabase,
@@ -23,6 +24,7 @@ import {
 } from './level-checks.ts'
 import { type Granted, grantLevels } from './level-grants.ts'
 import { type Catalog, readCatalog } from './level-roles.ts'
+import { warnOfNeededFunctions } from './needed-functions.ts'
 import { warnOfLeftDatabase, warnOfOwnedDatabase } from './other-databases.ts'
 import { type GrantedLevels, warnOfOtherOwners } from './other-owners.ts'
 import { warnOfAdminCode, warnOfCallableCode } from './owner-checks.ts'
@@ -44,13 +46,15 @@ export async function reconcileDatabase(context: DatabaseContext, owner: Owner):
   const ofOwner = role === undefined ? [] : await reconcileOwner(context, role)
   const grantedLevels = await grantDesiredLevels(context, owner)
   const ofOtherOwners = await warnOfOtherOwners(context, role, grantedLevels)
+  const ofCopy = await warnOfCopiedRoles(context)
+  const ofOtherRoles = (level: Access) => [...(ofOtherOwners.get(level) ?? []), ...ofCopy]
   return {
     // Once `owner` has its role, a finding is only a warning. Otherwise one stray table would stop every rotation.
     owner:
       role === undefined
         ? { failure: owner.failure, warnings: [] }
-        : { warnings: [...ofOwner, ...(ofOtherOwners.get('owner') ?? [])] },
-    ...(grantedLevels && (await reportOnLevels(context, grantedLevels, ofOtherOwners))),
+        : { warnings: [...ofOwner, ...ofOtherRoles('owner')] },
+    ...(grantedLevels && (await reportOnLevels(context, grantedLevels, ofOtherRoles))),
   }
 }
 
@@ -95,7 +99,7 @@ async function grantDesiredLevels(
 async function reportOnLevels(
   context: DatabaseContext,
   { granted, levels }: GrantedLevels,
-  ofOtherOwners: ReadonlyMap<Access, readonly string[]>,
+  ofOtherRoles: (level: Access) => readonly string[],
 ): Promise<LevelReports> {
   const { query, catalog } = context
   const { problem, busy } = granted
@@ -104,10 +108,7 @@ async function reportOnLevels(
   const reports: { [level in Access]?: LevelReport } = {}
   for (const level of levels) {
     const bypasses = await closeBypasses(context, level, granted)
-    const warnings = [
-      ...(await findWarnings(context, level, granted, bypasses)),
-      ...(ofOtherOwners.get(level) ?? []),
-    ]
+    const warnings = [...(await findWarnings(context, level, granted, bypasses)), ...ofOtherRoles(level)]
     const { hasDefaults, marker } = after.roles[level]
     // `problem` is a grant that the admin user could not make. It is only a warning if the access level is usable anyway,
     // because it has default privileges from some source or has finished its first grants.
@@ -150,6 +151,7 @@ async function findWarnings(
     ...bypasses.warnings,
     ...warnOfLostDefaults(context, level, granted),
     ...(await warnOfMissingPrivileges(context, level, granted, bypasses)),
+    ...(await warnOfNeededFunctions(context, level)),
     ...(isMainDatabase(context)
       ? await warnOfLeftDatabase(context, level)
       : await warnOfMissingConnect(context, level)),

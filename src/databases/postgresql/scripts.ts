@@ -3,11 +3,11 @@ import { visible } from '../../core/text.ts'
 import { identifier, literal } from './client.ts'
 import { type DatabaseContext, LEVELS, type Level, levelsOf } from './database-context.ts'
 import { type Grant, type Job, KINDS } from './level-privileges.ts'
-import { isGranted, RELATION_NAME, RELATIONS } from './objects.ts'
+import { RELATION_NAME, RELATIONS, roleId } from './objects.ts'
 import { printSql, toDoBlock } from './printed-sql.ts'
 import { isGrantableSchema } from './unsafe-grants.ts'
 
-const toScript = (body: string): string => printSql([toDoBlock(body.trim().replace(/\n\s*/g, ' '))])
+export const toScript = (body: string): string => printSql([toDoBlock(body.trim().replace(/\n\s*/g, ' '))])
 
 const NAMED_OBJECTS = 5
 
@@ -75,19 +75,29 @@ export const toRevokeOnRelations = (role: string, privileges: string, condition:
     `format('REVOKE %s ON %s FROM %I CASCADE', o.privileges, o.name, ${literal(role)})`,
   )
 
+/** A statement that stops a script in any other database, such as the original of a copy, where it would cause an outage. */
+export const requireDatabase = (name: string): string =>
+  `IF current_database() <> ${literal(name)} THEN RAISE 'connect to the database % first', ${literal(name)}; END IF;`
+
 /**
- * A script that revokes the role's database-wide default privileges, and its privileges on relations and schemas, in the
- * current database. DROP OWNED would be shorter, but it also revokes CONNECT on the other databases.
+ * A script that revokes the database-wide default privileges of the roles, and their privileges on relations, routines and
+ * schemas, in one database. DROP OWNED would be shorter, but it also revokes CONNECT on the other databases.
  */
-export function toRevokeAll(role: string): string {
-  const from = (statement: string) => `EXECUTE format('${statement} FROM %I', o.name, ${literal(role)});`
-  return toScript(`DECLARE o record; BEGIN
-    FOR o IN SELECT DISTINCT defaclrole::regrole::text AS name FROM pg_default_acl WHERE ${isGranted('defaclacl', role)} LOOP
+export function toRevokeAll(database: string, roles: readonly string[]): string {
+  const grantees = literal(roles.map(identifier).join(', '))
+  const from = (statement: string) => `EXECUTE format('${statement} FROM %s', o.name, ${grantees});`
+  const isIn = (acl: string) =>
+    `EXISTS (SELECT FROM aclexplode(${acl}) WHERE grantee IN (${roles.map(roleId).join(', ')}))`
+  return toScript(`DECLARE o record; BEGIN ${requireDatabase(database)}
+    FOR o IN SELECT DISTINCT defaclrole::regrole::text AS name FROM pg_default_acl WHERE ${isIn('defaclacl')} LOOP
       ${KINDS.map((kind) => from(`ALTER DEFAULT PRIVILEGES FOR ROLE %s REVOKE ALL ON ${kind}S`)).join(' ')} END LOOP;
-    FOR o IN SELECT c.oid::regclass::text AS name, relkind FROM pg_class c WHERE ${isGranted('relacl', role)} LOOP
+    FOR o IN SELECT c.oid::regclass::text AS name, relkind FROM pg_class c
+      WHERE ${isIn('relacl')} OR c.oid IN (SELECT attrelid FROM pg_attribute WHERE ${isIn('attacl')}) LOOP
       IF o.relkind IN ('r', 'p') THEN EXECUTE format('LOCK ONLY %s IN ROW EXCLUSIVE MODE', o.name); END IF;
       ${from('REVOKE ALL ON %s')} COMMIT; END LOOP;
-    FOR o IN SELECT quote_ident(nspname) AS name FROM pg_namespace WHERE ${isGranted('nspacl', role)} LOOP
+    FOR o IN SELECT oid::regprocedure::text AS name FROM pg_proc WHERE ${isIn('proacl')} LOOP
+      ${from('REVOKE ALL ON ROUTINE %s')} END LOOP;
+    FOR o IN SELECT quote_ident(nspname) AS name FROM pg_namespace WHERE ${isIn('nspacl')} LOOP
       ${from('REVOKE ALL ON SCHEMA %s')} END LOOP; END`)
 }
 

@@ -6,14 +6,12 @@
 import { databasesOf } from '../access.ts'
 import type { AdminUser } from './admin-user.ts'
 import { identifier, literal } from './client.ts'
-import type { DatabaseContext } from './database-context.ts'
+import type { Context } from './copied-database.ts'
 import { isApplications, type TableOwner } from './findings.ts'
 import { isAdministrative, isOurUser } from './objects.ts'
 import { adviseOwners } from './other-databases.ts'
 import { toDoBlock } from './printed-sql.ts'
 import { type Actor, adviseSet, findActors } from './set-role.ts'
-
-type Context = Pick<DatabaseContext, 'query' | 'adminUser' | 'desiredAccess' | 'catalog'>
 
 const DATABASES = `
   SELECT datname AS name, pg_get_userbyid(datdba) AS owner, has_database_privilege(oid, 'CONNECT') AS "adminMayConnect"

@@ -12,8 +12,12 @@ import type { Actor } from './set-role.ts'
 
 const BEGUN = 'begun'
 
+/** The key of a source in `DatabaseMarker.sources`. */
+export const toSourceKey = (database: string, source: string): string =>
+  shortDigest('source', JSON.stringify([database, source]))
+
 const keyOf = ({ catalog }: DatabaseContext, { name }: Actor): string =>
-  shortDigest('source', JSON.stringify([catalog.databaseName, name]))
+  toSourceKey(catalog.databaseName, name)
 
 /**
  * The source's progress in the marker role's comment: `BEGUN`, or the id of the database in which its grants have

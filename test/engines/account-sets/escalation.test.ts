@@ -6,8 +6,10 @@
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { IS_USUAL_RUN } from '../../sizes.ts'
 import { startPostgresql } from '../../support/databases/postgresql.ts'
+import { scriptsIn } from '../../support/databases/printed-scripts.ts'
 import { type Client, type DatabaseServer, newPassword } from '../../support/databases/server.ts'
 import { IS_SOAK } from '../../support/soak.ts'
+import { testRestrictions } from '../bypasses/restrictions.ts'
 import { addLevels, allowedOf, createShop, may, type Shop, superuserOf } from './access-kit.ts'
 import { actsAs, existingShop } from './access-postgresql.ts'
 import { createKit, type Kit } from './kit.ts'
@@ -38,6 +40,7 @@ describe.each(IS_USUAL_RUN ? SERVERS.slice(0, 1) : SERVERS)('%s', (_, source) =>
   testMasterUser(kit)
   testPrivilegeDrift(kit)
   testThreatModel(kit)
+  testRestrictions(kit)
 })
 
 /** A database whose objects belong to `postgres`. The operator's admin user is a superuser. */
@@ -439,6 +442,64 @@ function testOtherDatabases(kit: Kit): void {
       await expect(staging.enter(user, production.name)).rejects.toThrow('denied')
     },
   )
+
+  test("with only read, the status of a copy reports production's roles until a master user has run its SQL", async () => {
+    const production = await createShop(kit, { createDatabase: true })
+    const { owner, write } = await addLevels(production)
+    await production.apply()
+    await (await production.enter(owner)).query('CREATE SCHEMA sales; CREATE TABLE sales.orders (id serial)')
+    await production.asAdmin(
+      'SELECT pg_terminate_backend(pid, 60000) FROM pg_stat_activity WHERE datname = current_database() AND pid <> pg_backend_pid()',
+    )
+    const staging = await createShop(kit)
+    const master = { username: `${staging.name}_master`, password: newPassword() }
+    await kit.asAdmin(
+      `CREATE USER ${master.username} CREATEDB CREATEROLE PASSWORD '${master.password}' IN ROLE ${production.name}_owner`,
+    )
+    await kit.asAdmin(
+      `CREATE DATABASE ${staging.sql} TEMPLATE ${production.sql} OWNER ${production.name}_owner`,
+    )
+    const read = await staging.add({ access: 'read' })
+    const intruders = [
+      await production.enter(owner, staging.name),
+      await production.enter(write, staging.name),
+    ]
+    const whoDeletes = () => Promise.all(intruders.map((session) => may(session, 'DELETE FROM sales.orders')))
+    expect(await whoDeletes()).toEqual([true, true])
+
+    const asMaster = await kit.connect(master.username, master.password, { database: staging.name })
+    for (const text of ['through its owner', 'were copied with the tables']) {
+      const [script = ''] = scriptsIn(await warningWith(staging, text))
+      for (const statement of script.split(/(?<=pg_temp;) /)) await asMaster.query(statement)
+    }
+    expect([await whoDeletes(), await staging.warnings(), await production.warnings()]).toEqual([
+      [false, false],
+      [],
+      [],
+    ])
+    expect(await may(await staging.enter(read), 'TABLE sales.orders')).toBe(true)
+  })
+
+  test('a database that another AccountSet lists, or in which it has a manual grant, is not a copy', async () => {
+    const adminUser = await superuserOf(kit)
+    const [listed, granted] = [await createShop(kit, adminUser), await createShop(kit, adminUser)]
+    for (const shop of [listed, granted]) {
+      await kit.asAdmin(`CREATE ROLE ${shop.name}_app`)
+      await kit.asAdmin(`CREATE DATABASE ${shop.sql} OWNER ${shop.name}_app`)
+      await shop.asAdmin(`SET ROLE ${shop.name}_app; CREATE TABLE orders ()`)
+      await shop.add({ access: 'read' })
+    }
+    const other = await createShop(kit, {
+      ...adminUser,
+      createDatabase: true,
+      additionalDatabases: [listed.name],
+    })
+    await other.add({ access: 'read' })
+    await other.apply()
+    await listed.asAdmin(`REVOKE CONNECT ON DATABASE ${listed.sql} FROM ${other.name}_read`)
+    await granted.asAdmin(`GRANT SELECT ON orders TO ${other.name}_read`)
+    expect([await listed.warnings(), await granted.warnings()]).toEqual([[], []])
+  })
 
   test('the status warns if server.owners names a role that owns an unlisted database', async () => {
     const { production, staging } = await copyOfProduction()

@@ -3,7 +3,7 @@ import { expect } from 'vitest'
 import { superuserOf } from '../account-sets/access-kit.ts'
 import { paste } from '../account-sets/printed-sql.ts'
 import type { Application } from './application.ts'
-import type { Remedy } from './remedy.ts'
+import { type Remedy, runRemedy, startApplication } from './remedy.ts'
 
 const CREATE_TABLES = `CREATE SCHEMA sales; ${[1, 2, 3, 4].map((n) => `CREATE TABLE sales.t${n} (id SERIAL);`).join(' ')}`
 const ADMIN_FUNCTION = `SET ROLE postgres; CREATE SCHEMA vault;
@@ -31,6 +31,74 @@ const withAdminTables = (adminUser: 'superuser' | 'least-privilege', sql = '') =
     await application.editServer({ ...login, owners: ['postgres'] })
   }
 const WITHOUT_TEMP = 'REVOKE TEMP ON DATABASE $DB FROM $DB_write'
+
+/** Each function is needed in another way. Those with `unused` in their names are not needed by an access level. */
+const PRIVATE_FUNCTIONS = `SET ROLE $DB_owner; ALTER DEFAULT PRIVILEGES REVOKE EXECUTE ON FUNCTIONS FROM PUBLIC;
+  ${[
+    'of_default',
+    'of_column',
+    'of_check',
+    'of_index',
+    'of_domain',
+    'of_condition',
+    'of_policy',
+    'of_view',
+    'unused',
+  ]
+    .map(
+      (name) =>
+        `CREATE FUNCTION ${name}(int) RETURNS int IMMUTABLE LANGUAGE plpgsql AS 'BEGIN RETURN 1; END';`,
+    )
+    .join(' ')}
+  CREATE FUNCTION unused_trigger() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN RETURN NEW; END';
+  CREATE DOMAIN amount AS int CHECK (of_domain(VALUE) > 0);
+  CREATE TABLE bills (n int DEFAULT of_default(1) CHECK (of_check(n) > 0), m int GENERATED ALWAYS AS (of_column(n)) STORED, total amount);
+  CREATE INDEX ON bills (of_index(n));
+  CREATE TRIGGER stamp AFTER INSERT ON bills FOR EACH ROW WHEN (of_condition(NEW.n) > 0) EXECUTE FUNCTION unused_trigger();
+  ALTER TABLE bills ENABLE ROW LEVEL SECURITY; CREATE POLICY own ON bills USING (of_policy(n) > 0);
+  CREATE VIEW rate AS SELECT of_view(1); CREATE MATERIALIZED VIEW stored AS SELECT unused(1)`
+
+const OF_PRODUCTION = `CREATE TABLE bills (id SERIAL, n int GENERATED ALWAYS AS IDENTITY); ${CREATE_TABLES}
+  CREATE VIEW open_bills AS TABLE bills; CREATE MATERIALIZED VIEW stored AS TABLE bills; CREATE SEQUENCE numbers;
+  CREATE TYPE mood AS ENUM (); CREATE TYPE pair AS (a int); CREATE DOMAIN amount AS int; CREATE STATISTICS pairs ON id, n FROM bills;
+  CREATE PROCEDURE tidy() LANGUAGE sql AS ''; SELECT lo_create(0)`
+
+/** Creates the application's database as a copy of another application's, whose entry with `write` can then modify both. */
+function asCopy(owner: 'postgres' | 'the original'): Pick<Remedy, 'before' | 'follow' | 'uses'> {
+  let production: Application
+  let isSeparate: boolean
+  return {
+    async before({ kit, name }) {
+      isSeparate = false
+      production = await startApplication(kit)
+      await production.findings()
+      await production.owner.query(OF_PRODUCTION)
+      await kit.asAdmin(
+        `CREATE DATABASE ${name} TEMPLATE ${production.name} OWNER ${owner === 'postgres' ? owner : `${production.name}_owner`}`,
+      )
+    },
+    async follow(application) {
+      // The status repeats the advice for each access level.
+      if (isSeparate) return
+      isSeparate = true
+      await production.write.query('DELETE FROM bills', application.name)
+      const [message] = await runRemedy(application, 'were copied with the tables')
+      await expect(paste(application.kit, production.name, message)).rejects.toThrow(
+        'connect to the database',
+      )
+    },
+    async uses(application) {
+      await usesSales(application)
+      await application.owner.query(
+        'ALTER TYPE mood ADD VALUE IF NOT EXISTS $$sad$$; REFRESH MATERIALIZED VIEW stored',
+      )
+      for (const entry of [production.read, production.write, production.owner])
+        await expect(entry.query('TABLE bills', application.name)).rejects.toThrow('permission denied')
+      await usesSales(production)
+      expect(await production.findings()).toEqual([])
+    },
+  }
+}
 
 export const LEVEL_REMEDIES: readonly Remedy[] = [
   {
@@ -76,6 +144,35 @@ export const LEVEL_REMEDIES: readonly Remedy[] = [
       const objects = ['SCHEMA sales', ...[1, 2, 3, 4].map((n) => `TABLE sales.t${n}`)]
       const statements = objects.map((object) => `ALTER ${object} OWNER TO postgres;`)
       await paste(kit, `${name}_queue`, `: ${statements.join(' ')}`)
+    },
+  },
+  {
+    title: "the database is a copy of another application's",
+    printedBy: 'postgresql/copied-database.ts adviseOwnOwner',
+    says: 'is the copy',
+    ...asCopy('postgres'),
+  },
+  {
+    title: "the database is a copy that belongs to the original's owner",
+    printedBy: 'postgresql/copied-database.ts warnOfCopiedRoles',
+    says: 'is the copy',
+    ...asCopy('the original'),
+  },
+  {
+    title: 'tables and views need functions that PUBLIC cannot call',
+    printedBy: 'postgresql/needed-functions.ts warnOfNeededFunctions',
+    says: 'cannot call functions',
+    async cause({ sql, write }) {
+      await sql(PRIVATE_FUNCTIONS)
+      await expect(write.query('INSERT INTO bills DEFAULT VALUES')).rejects.toThrow(
+        'permission denied for function',
+      )
+    },
+    async uses({ read, write }) {
+      await write.query('INSERT INTO bills DEFAULT VALUES; TABLE rate')
+      await read.query('TABLE bills; TABLE rate')
+      await expect(read.query('SELECT of_default(1)')).rejects.toThrow('permission denied')
+      await expect(write.query('SELECT unused(1)')).rejects.toThrow('permission denied')
     },
   },
   {
