@@ -8,8 +8,8 @@ import { readDatabaseMarker } from '../ownership-marker.ts'
 import { identifier, literal } from './client.ts'
 import { type DatabaseContext, LEVELS, whereToRun } from './database-context.ts'
 import { toEnsureRole } from './level-roles.ts'
-import { isGranted, roleId } from './objects.ts'
-import { requireDatabase, toRevokeAll, toScript } from './scripts.ts'
+import { isGranted } from './objects.ts'
+import { toRevokeAll, toTransferAll } from './scripts.ts'
 import { findActors } from './set-role.ts'
 import { toSourceKey } from './source-progress.ts'
 
@@ -30,12 +30,10 @@ export async function adviseOwnOwner(context: Context, shared: string): Promise<
   if (target === own.name && own.rejection !== undefined) return []
 
   const [database, role] = [identifier(catalog.databaseName), identifier(target)]
-  const script = toScript(`DECLARE o record; BEGIN ${requireDatabase(catalog.databaseName)}
-    ${target === own.name && own.marker === undefined ? toCreateOwnRole(context) : ''}
-    ${keepsOwner ? '' : `ALTER DATABASE ${database} OWNER TO ${role};`}
-    FOR o IN ${ownedHere(shared)} LOOP
-      EXECUTE format('ALTER %s %s OWNER TO %I', o.kind, o.identity, ${literal(target)}); COMMIT;
-    END LOOP; END`)
+  const script = toTransferAll(catalog.databaseName, shared, target, [
+    ...(target === own.name && own.marker === undefined ? [toCreateOwnRole(context)] : []),
+    ...(keepsOwner ? [] : [`ALTER DATABASE ${database} OWNER TO ${role};`]),
+  ])
   return [
     `If ${database} is the copy, and nothing uses it as ${identifier(shared)}, give it to ${role}. Run in psql as an administrator in the database ${database}: ${script}`,
   ]
@@ -50,17 +48,6 @@ function toCreateOwnRole({ adminUser, catalog }: Context): string {
     IF NOT pg_has_role(${literal(name)}, 'USAGE') THEN EXECUTE format('GRANT %I TO %I', ${literal(name)}, session_user); END IF;
     ${adminUser.needsAdminOption ? admit : ''} END IF;`
 }
-
-/**
- * A query for the role's objects in the current database that can get another owner. The new owner needs a schema before its
- * contents, and the sequence of a column moves with its table.
- */
-const ownedHere = (role: string): string => `
-  SELECT replace(replace(type, 'statistics object', 'statistics'), '-', ' ') AS kind, identity
-  FROM pg_shdepend JOIN pg_database d ON d.oid = dbid, pg_identify_object(classid, objid, 0)
-  WHERE datname = current_database() AND refobjid = ${roleId(role)} AND deptype = 'o'
-    AND type NOT IN ('default acl', 'extension', 'user mapping') AND identity !~ '^pg_temp'
-  ORDER BY type <> 'schema', type = 'sequence'`
 
 /**
  * A query for the operator's roles that have privileges on relations in this database, and can connect only through PUBLIC.

@@ -7,7 +7,7 @@ import { RELATION_NAME, RELATIONS, roleId } from './objects.ts'
 import { printSql, toDoBlock } from './printed-sql.ts'
 import { isGrantableSchema } from './unsafe-grants.ts'
 
-export const toScript = (body: string): string => printSql([toDoBlock(body.trim().replace(/\n\s*/g, ' '))])
+const toScript = (body: string): string => printSql([toDoBlock(body.trim().replace(/\n\s*/g, ' '))])
 
 const NAMED_OBJECTS = 5
 
@@ -76,7 +76,7 @@ export const toRevokeOnRelations = (role: string, privileges: string, condition:
   )
 
 /** A statement that stops a script in any other database, such as the original of a copy, where it would cause an outage. */
-export const requireDatabase = (name: string): string =>
+const requireDatabase = (name: string): string =>
   `IF current_database() <> ${literal(name)} THEN RAISE 'connect to the database % first', ${literal(name)}; END IF;`
 
 /**
@@ -100,6 +100,27 @@ export function toRevokeAll(database: string, roles: readonly string[]): string 
     FOR o IN SELECT quote_ident(nspname) AS name FROM pg_namespace WHERE ${isIn('nspacl')} LOOP
       ${from('REVOKE ALL ON SCHEMA %s')} END LOOP; END`)
 }
+
+/**
+ * A query for the role's objects in the current database that can get another owner. The new owner needs a schema before its
+ * contents, and the sequence of a column moves with its table.
+ */
+const ownedHere = (role: string): string => `
+  SELECT replace(replace(type, 'statistics object', 'statistics'), '-', ' ') AS kind, identity
+  FROM pg_shdepend JOIN pg_database d ON d.oid = dbid, pg_identify_object(classid, objid, 0)
+  WHERE datname = current_database() AND refobjid = ${roleId(role)} AND deptype = 'o'
+    AND type NOT IN ('default acl', 'extension', 'user mapping') AND identity !~ '^pg_temp'
+  ORDER BY type <> 'schema', type = 'sequence'`
+
+/**
+ * A script that runs the statements in `first`, and then gives the objects of one role in one database to another role. REASSIGN
+ * OWNED would also move whole databases.
+ */
+export const toTransferAll = (database: string, from: string, to: string, first: readonly string[]): string =>
+  toScript(`DECLARE o record; BEGIN ${[requireDatabase(database), ...first].join(' ')}
+    FOR o IN ${ownedHere(from)} LOOP
+      EXECUTE format('ALTER %s %s OWNER TO %I', o.kind, o.identity, ${literal(to)}); COMMIT;
+    END LOOP; END`)
 
 /**
  * Runs the statements with the privileges of the role that the query `owner` names. A cloud's master user lacks those
