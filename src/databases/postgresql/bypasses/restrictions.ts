@@ -96,6 +96,7 @@ function usesGrantedColumns(role: string, level: Level): string {
  * The WITH clause that defines `reached`: the restricted relations, and the views above them at any depth. Its columns are:
  *
  * - `kind`: `hidden` for a hidden relation, `table` for another restricted one, or `view`.
+ * - `is_hidden`: the restriction is a hidden relation, as opposed to row-level security.
  * - `secured`: the table whose policies restrict the rows. Null if the access level should get none of them this way.
  * - `limits_reading`: false if the policies restrict only writes.
  * - `bypasses`: whoever can use the relation gets the restricted rows. The view that names a table decides whose policies
@@ -118,19 +119,19 @@ export function withReached(context: DatabaseContext, level: Level, sources: rea
     ), with_policies (id, secured, limits_reading) AS (
       SELECT c.oid, c.oid, ${restrictsRows(context, level, 'read')} FROM pg_class c WHERE ${restrictsRows(context, level)}
       UNION SELECT child, NULL, limits_reading FROM with_policies, ${CHILDREN} child WHERE NOT ${hasRowSecurity('child')}
-    ), restricted (id, kind, secured, limits_reading) AS (
-      SELECT id, kind, NULL, TRUE FROM hidden UNION ALL SELECT id, 'table', secured, limits_reading FROM with_policies
-    ), in_routines (routine, secured) AS (
-      SELECT routine, secured FROM (
+    ), restricted (id, kind, is_hidden, secured, limits_reading) AS (
+      SELECT id, kind, TRUE, NULL, TRUE FROM hidden UNION ALL SELECT id, 'table', FALSE, secured, limits_reading FROM with_policies
+    ), in_routines AS (
+      SELECT routine, is_hidden, secured FROM (
         SELECT p.oid, unnest(${NAMED_RELATIONS}) FROM pg_proc p
         WHERE CASE WHEN p.oid >= 16384 AND EXISTS (SELECT FROM restricted) AND EXISTS (SELECT FROM pg_class WHERE relkind = 'm')
           THEN EXISTS (SELECT FROM pg_depend WHERE (refclassid, refobjid, classid) = (p.tableoid, p.oid, 'pg_rewrite'::regclass)) END
       ) named (routine, id) JOIN restricted USING (id) WHERE limits_reading
-    ), reached (id, kind, secured, limits_reading, bypasses, is_offered) AS (
+    ), reached (id, kind, is_hidden, secured, limits_reading, bypasses, is_offered) AS (
       SELECT *, secured IS NULL, FALSE FROM restricted
-      UNION SELECT c.oid, 'view', secured, TRUE, c.relkind = 'm' AND ${ownerGetsMore}, FALSE
+      UNION SELECT c.oid, 'view', is_hidden, secured, TRUE, c.relkind = 'm' AND ${ownerGetsMore}, FALSE
       FROM in_routines, ${viewsNaming('pg_proc', 'routine')}
-      UNION SELECT c.oid, 'view', secured, limits_reading,
+      UNION SELECT c.oid, 'view', is_hidden, secured, limits_reading,
         CASE WHEN ${IS_INVOKER} THEN bypasses AND has_table_privilege(${role}, id, '${ROW_PRIVILEGES[level]}')
           ELSE bypasses OR (kind <> 'view' OR c.relkind = 'm') AND ${ownerGetsMore} END,
         is_offered AND c.relkind <> 'm' OR ${isOffered}

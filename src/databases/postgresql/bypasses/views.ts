@@ -22,6 +22,7 @@ interface View {
   readonly id: string
   readonly name: string
   readonly isOpen: boolean
+  readonly bypassesPolicies: boolean
   readonly isPublic: boolean
   readonly isAccepted: boolean
 }
@@ -35,9 +36,9 @@ function findBypassing(context: DatabaseContext, level: Level, sources: readonly
   const mayModify =
     level === 'write' ? `relkind = 'v' AND has_table_privilege(${role}, c.oid, 'UPDATE, DELETE')` : 'FALSE'
   return context.query<View>(`${withReached(context, level, sources)}
-    SELECT id::text, found.* FROM (
+    SELECT id::text, "bypassesPolicies", found.* FROM (
       SELECT id, bool_or(secured IS NOT NULL) AS has_policies, bool_or(limits_reading AND bypasses) AS shows_rows,
-        bool_and(is_offered OR NOT bypasses) AS is_offered
+        bool_and(is_offered OR NOT bypasses) AS is_offered, bool_or(bypasses AND NOT is_hidden) AS "bypassesPolicies"
       FROM reached WHERE kind = 'view' GROUP BY id HAVING bool_or(bypasses)) bypassing,
     LATERAL (
       SELECT ${RELATION_NAME} AS name, ${IS_PUBLIC} AS "isPublic", is_offered OR ${isAccepted(context, level)} AS "isAccepted",
@@ -54,7 +55,8 @@ export async function inspectViews(
   sources: readonly Source[],
 ): Promise<Inspected> {
   const views = await findBypassing(context, level, sources)
-  const closed = views.filter(({ isOpen }) => !isOpen)
+  // A closed view of a table that is only hidden counts as hidden too, so that one GRANT brings back both.
+  const closed = views.filter(({ isOpen, bypassesPolicies }) => !isOpen && bypassesPolicies)
   const open = views.filter(({ isOpen, isAccepted }) => isOpen && !isAccepted)
   return {
     finding: describe(context, level, open),
