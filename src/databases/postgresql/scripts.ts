@@ -3,7 +3,7 @@ import { visible } from '../../core/text.ts'
 import { identifier, literal } from './client.ts'
 import { type DatabaseContext, LEVELS, type Level, levelsOf } from './database-context.ts'
 import { type Grant, type Job, KINDS } from './level-privileges.ts'
-import { isGranted, RELATION_NAME, RELATIONS } from './objects.ts'
+import { RELATION_NAME, RELATIONS, roleId } from './objects.ts'
 import { printSql, toDoBlock } from './printed-sql.ts'
 import { isGrantableSchema } from './unsafe-grants.ts'
 
@@ -75,21 +75,52 @@ export const toRevokeOnRelations = (role: string, privileges: string, condition:
     `format('REVOKE %s ON %s FROM %I CASCADE', o.privileges, o.name, ${literal(role)})`,
   )
 
+/** A statement that stops a script in any other database, such as the original of a copy, where it would cause an outage. */
+const requireDatabase = (name: string): string =>
+  `IF current_database() <> ${literal(name)} THEN RAISE 'connect to the database % first', ${literal(name)}; END IF;`
+
 /**
- * A script that revokes the role's database-wide default privileges, and its privileges on relations and schemas, in the
- * current database. DROP OWNED would be shorter, but it also revokes CONNECT on the other databases.
+ * A script that revokes the database-wide default privileges of the roles, and their privileges on relations, routines and
+ * schemas, in one database. DROP OWNED would be shorter, but it also revokes CONNECT on the other databases.
  */
-export function toRevokeAll(role: string): string {
-  const from = (statement: string) => `EXECUTE format('${statement} FROM %I', o.name, ${literal(role)});`
-  return toScript(`DECLARE o record; BEGIN
-    FOR o IN SELECT DISTINCT defaclrole::regrole::text AS name FROM pg_default_acl WHERE ${isGranted('defaclacl', role)} LOOP
+export function toRevokeAll(database: string, roles: readonly string[]): string {
+  const grantees = literal(roles.map(identifier).join(', '))
+  const from = (statement: string) => `EXECUTE format('${statement} FROM %s', o.name, ${grantees});`
+  const isIn = (acl: string) =>
+    `EXISTS (SELECT FROM aclexplode(${acl}) WHERE grantee IN (${roles.map(roleId).join(', ')}))`
+  return toScript(`DECLARE o record; BEGIN ${requireDatabase(database)}
+    FOR o IN SELECT DISTINCT defaclrole::regrole::text AS name FROM pg_default_acl WHERE ${isIn('defaclacl')} LOOP
       ${KINDS.map((kind) => from(`ALTER DEFAULT PRIVILEGES FOR ROLE %s REVOKE ALL ON ${kind}S`)).join(' ')} END LOOP;
-    FOR o IN SELECT c.oid::regclass::text AS name, relkind FROM pg_class c WHERE ${isGranted('relacl', role)} LOOP
+    FOR o IN SELECT c.oid::regclass::text AS name, relkind FROM pg_class c
+      WHERE ${isIn('relacl')} OR c.oid IN (SELECT attrelid FROM pg_attribute WHERE ${isIn('attacl')}) LOOP
       IF o.relkind IN ('r', 'p') THEN EXECUTE format('LOCK ONLY %s IN ROW EXCLUSIVE MODE', o.name); END IF;
       ${from('REVOKE ALL ON %s')} COMMIT; END LOOP;
-    FOR o IN SELECT quote_ident(nspname) AS name FROM pg_namespace WHERE ${isGranted('nspacl', role)} LOOP
+    FOR o IN SELECT oid::regprocedure::text AS name FROM pg_proc WHERE ${isIn('proacl')} LOOP
+      ${from('REVOKE ALL ON ROUTINE %s')} END LOOP;
+    FOR o IN SELECT quote_ident(nspname) AS name FROM pg_namespace WHERE ${isIn('nspacl')} LOOP
       ${from('REVOKE ALL ON SCHEMA %s')} END LOOP; END`)
 }
+
+/**
+ * A query for the role's objects in the current database that can get another owner. The new owner needs a schema before its
+ * contents, and the sequence of a column moves with its table.
+ */
+const ownedHere = (role: string): string => `
+  SELECT replace(replace(type, 'statistics object', 'statistics'), '-', ' ') AS kind, identity
+  FROM pg_shdepend JOIN pg_database d ON d.oid = dbid, pg_identify_object(classid, objid, 0)
+  WHERE datname = current_database() AND refobjid = ${roleId(role)} AND deptype = 'o'
+    AND type NOT IN ('default acl', 'extension', 'user mapping') AND identity !~ '^pg_temp'
+  ORDER BY type <> 'schema', type = 'sequence'`
+
+/**
+ * A script that runs the statements in `first`, and then gives the objects of one role in one database to another role. REASSIGN
+ * OWNED would also move whole databases.
+ */
+export const toTransferAll = (database: string, from: string, to: string, first: readonly string[]): string =>
+  toScript(`DECLARE o record; BEGIN ${[requireDatabase(database), ...first].join(' ')}
+    FOR o IN ${ownedHere(from)} LOOP
+      EXECUTE format('ALTER %s %s OWNER TO %I', o.kind, o.identity, ${literal(to)}); COMMIT;
+    END LOOP; END`)
 
 /**
  * Runs the statements with the privileges of the role that the query `owner` names. A cloud's master user lacks those
