@@ -185,6 +185,8 @@ function hintFor(failure: ClientFailure, attempt: Attempt): string | undefined {
     return attempt.server
       ? `Check the path in --server. If the server has another API group than ${group}, name it with --group.`
       : `The server does not serve ${group}: name its API group with --group.`
+  if (failure.code === 400 && failure.message.includes('strict decoding error: unknown field'))
+    return `Nothing was changed, because the server of ${group} does not support that field. Cozystack's own API has no --ttl, --reason, --force or --parallel, and can run a command only with --keep. To use mintonce instead, check --group.`
   // No permission is missing, and the message says what to do.
   if (failure.failureCode === 'PersonBlocked') return undefined
   // These are kube-apiserver's words, which come without a code. They match every impersonation verb of KEP-5284.

@@ -3,6 +3,7 @@
 import { send } from '../client/call.ts'
 import { type Address, type Answer, type Credential, createClient } from '../client/client.ts'
 import { toExchange } from '../client/exchange.ts'
+import { ifUnchanged } from '../client/guard.ts'
 import { type Page, readPages } from '../client/pages.ts'
 import type { Fetch } from '../core/deps.ts'
 import { parseHttpDate } from '../core/text.ts'
@@ -72,10 +73,7 @@ export function createApi({ baseUrl, group, token, ...browser }: ApiOptions) {
   }
 
   /** Returns the preconditions with which a write succeeds only if the account has not changed since it was displayed. */
-  const guarded = ({ metadata: { uid, resourceVersion } }: Credential) => ({
-    preconditions: { uid, resourceVersion },
-    ...limited(),
-  })
+  const guarded = (shown: Credential) => ({ preconditions: ifUnchanged(shown), ...limited() })
 
   return {
     /** The server's time, because expiry times are based on its clock. */

@@ -51,8 +51,10 @@ async function startServer() {
     // A watch that stays silent.
     if (url.includes('watch=1')) return response.flushHeaders()
     const [code, answer] = state.api.respond(url, JSON.parse(body || '{}').spec)
-    if (url.endsWith('/mint')) response.setHeader('Warning', '299 - "suspended"')
-    return state.breaksMint && url.endsWith('/mint') ? response.destroy() : answerJson(response, answer, code)
+    if (url.endsWith('/mint?fieldValidation=Strict')) response.setHeader('Warning', '299 - "suspended"')
+    return state.breaksMint && url.endsWith('/mint?fieldValidation=Strict')
+      ? response.destroy()
+      : answerJson(response, answer, code)
   }, pair)
   const webSockets = new WebSocketServer({ noServer: true })
   served.server.on('upgrade', (request, socket, head) => {
@@ -244,7 +246,12 @@ test('without a credential plugin, the proxy sends every request, and the checks
     user: { token: server.token },
   })
   expect(await result).toMatchObject({ code: 0 })
-  expect(calls.slice(0, 4).toSorted()).toEqual(['db', 'portforward?ports=5432', 'revoke?dryRun=All', 'web'])
+  expect(calls.slice(0, 4).toSorted()).toEqual([
+    'db',
+    'portforward?ports=5432',
+    'revoke?dryRun=All&fieldValidation=Strict',
+    'web',
+  ])
   expect(calls.slice(4)).toEqual(['mint', 'web', 'revoke'])
   expect((await lines('started')).toSorted()).toEqual(['config', 'proxy', 'version'])
 })

@@ -77,7 +77,7 @@ async function interrupt(shop: Shop, scenario: Scenario, calls: number): Promise
   let mints = 0
   async function checked(call: () => Promise<Response>, request: Request): Promise<Response> {
     const response = await call()
-    if (response.ok && request.url.endsWith('/mint')) mints += 1
+    if (response.ok && request.url.endsWith('/mint?fieldValidation=Strict')) mints += 1
     if (isChange(request) && accounts.length > 1)
       lockedOut.push(...(await shop.lockedOut({ reports: false })))
     return response

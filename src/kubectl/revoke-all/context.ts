@@ -1,5 +1,6 @@
 /** The calls and the output of `--person` and `--everyone`. */
 import type { Credential, Issued } from '../../client/client.ts'
+import { ifUnchanged } from '../../client/guard.ts'
 import { visible } from '../../core/text.ts'
 import { type Called, createCalls } from '../calls.ts'
 import type { Io } from '../io.ts'
@@ -43,10 +44,9 @@ export function createContext(
     say,
     list: (limitMs) => callsFor({ namespace, name: '' }).list(allNamespaces, timeoutMs ?? limitMs),
     hasServerWarned: () => hasServerWarned,
-    async revoke({ metadata }) {
-      const { resourceVersion, uid } = metadata
-      const options = { preconditions: { resourceVersion, uid }, dryRun, reason }
-      const calls = callsFor(metadata)
+    async revoke(credential) {
+      const options = { preconditions: ifUnchanged(credential), dryRun, reason }
+      const calls = callsFor(credential.metadata)
       const answer = await calls.issue('revoke', options, timeoutMs)
       hasServerWarned ||= calls.hasWarned()
       const noEffect = answer.ok && findNoEffect(answer.value)

@@ -31,7 +31,7 @@ async function openDemo() {
     skipRevocation:
       (instead?: () => Promise<unknown>): Fetch =>
       async (request) => {
-        if (!request.url.endsWith('/revoke')) return fetch(request)
+        if (!request.url.endsWith('/revoke?fieldValidation=Strict')) return fetch(request)
         await instead?.()
         const response = await fetch(new Request(`${request.url}?dryRun=All`, request))
         const body = Object(await response.json())

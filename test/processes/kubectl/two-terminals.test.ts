@@ -21,7 +21,7 @@ async function machine(refuse?: Parameters<typeof account>[0]) {
   const api = Object.assign(account(refuse), { accountSet: 'orders' })
   const server = createServer(async (request, response) => {
     const [code, body] = api.respond(request.url ?? '', JSON.parse((await text(request)) || '{}').spec)
-    if (!request.url?.endsWith('/revoke') || code >= 400)
+    if (!request.url?.endsWith('/revoke?fieldValidation=Strict') || code >= 400)
       return response.writeHead(code).end(JSON.stringify(body))
     const { status, ...rest } = body as Anything
     const warned = { ...rest, status: { ...status, notices: [NOTICE] } }

@@ -35,7 +35,10 @@ export async function startVisit(browser: Browser, options: BrowserContextOption
     dialog: page.getByRole('dialog'),
     sees: (text: string | RegExp) => page.getByText(text).first().waitFor(),
     /** The mints and revokes that the page has sent, without dry runs. */
-    writes: () => requests.filter(({ method, url }) => method === 'POST' && /\/(mint|revoke)$/.test(url)),
+    writes: () =>
+      requests.filter(
+        ({ method, url }) => method === 'POST' && /\/(mint|revoke)\?fieldValidation=Strict$/.test(url),
+      ),
 
     /** Presses "Copy WHAT", and returns what it has copied. */
     async copy(what: string): Promise<string> {

@@ -34,18 +34,19 @@ async function mintOnce(outcome: unknown) {
 
 describe('requests', () => {
   const WEB = `credentials/${ADDRESS.name}`
+  const STRICT = 'fieldValidation=Strict'
   const body = (spec: object) => JSON.stringify({ apiVersion: ISSUED.apiVersion, kind: ISSUED.kind, spec })
   const spec = { preconditions: { resourceVersion: '7', uid: 'u' }, waitSeconds: 3 }
   const login = { deliverTo: 'shop/orders' }
   const page = { labelSelector: 'a=b', limit: 2, continue: 'x' }
 
   test.each<[string, string, (client: Client) => unknown]>([
-    [`${WEB}/mint`, body(spec), ({ mint }) => mint(ADDRESS, spec)],
-    [`${WEB}/revoke?dryRun=All`, body({}), ({ revoke }) => revoke(ADDRESS, { dryRun: true })],
-    [`${WEB}/mint`, body({ force: true }), ({ mint }) => mint(ADDRESS, { force: true })],
-    [`${WEB}/mint`, body({ deliverTo: '' }), ({ mint }) => mint(ADDRESS, { deliverTo: '' })],
-    [`${WEB}/revoke`, body(login), ({ revoke }) => revoke(ADDRESS, login)],
-    [`${WEB}/mint`, body({ reason: 'INC-1' }), ({ mint }) => mint(ADDRESS, { reason: 'INC-1' })],
+    [`${WEB}/mint?${STRICT}`, body(spec), ({ mint }) => mint(ADDRESS, spec)],
+    [`${WEB}/revoke?dryRun=All&${STRICT}`, body({}), ({ revoke }) => revoke(ADDRESS, { dryRun: true })],
+    [`${WEB}/mint?${STRICT}`, body({ force: true }), ({ mint }) => mint(ADDRESS, { force: true })],
+    [`${WEB}/mint?${STRICT}`, body({}), ({ mint }) => mint(ADDRESS, { deliverTo: '' })],
+    [`${WEB}/revoke?${STRICT}`, body(login), ({ revoke }) => revoke(ADDRESS, login)],
+    [`${WEB}/mint?${STRICT}`, body({ reason: 'INC-1' }), ({ mint }) => mint(ADDRESS, { reason: 'INC-1' })],
     ['helmreleases/db/sync', '{}', ({ sync }) => sync({ ...ADDRESS, release: 'db' })],
     [WEB, '', ({ get }) => get(ADDRESS)],
     ['credentials?labelSelector=a%3Db&continue=x&limit=2', '', ({ list }) => list('tenant-acme', page)],

@@ -71,7 +71,7 @@ test('blocks in each namespace that has a team, then revokes, and prints how to 
       data: { person: 'jane', by: 'li', at: expect.stringMatching(/^20.*:\d\dZ$/), reason: 'left' },
     })),
   )
-  const writes = requests.flatMap(({ url }) => /configmaps$|revoke$/.exec(url)?.[0] ?? [])
+  const writes = requests.flatMap(({ url }) => /configmaps$|revoke(?=\?fieldValidation)/.exec(url)?.[0] ?? [])
   expect(writes).toEqual(['configmaps', 'configmaps', 'revoke', 'revoke'])
   expect(stderr.split('\n').slice(-7)).toEqual([
     'Revoked 2 passwords of jane.',

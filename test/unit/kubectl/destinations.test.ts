@@ -29,7 +29,11 @@ async function mint(args: readonly string[], respond: Parameters<typeof fakeKube
     whenInterrupted: () => () => undefined,
   })
   expect(output).not.toContain('hunter2')
-  return { code, output, mints: requests.filter(({ url }) => url.endsWith('/mint')).length }
+  return {
+    code,
+    output,
+    mints: requests.filter(({ url }) => url.endsWith('/mint?fieldValidation=Strict')).length,
+  }
 }
 
 describe('--to-file', () => {
@@ -81,7 +85,7 @@ describe('--to-secret', () => {
     const written: Anything[] = []
     let version = 0
     const respond = async (request: Request) => {
-      if (request.url.endsWith('/mint')) return minted()
+      if (request.url.endsWith('/mint?fieldValidation=Strict')) return minted()
       if (request.method === 'GET')
         return Response.json({ kind: 'Secret', metadata: { resourceVersion: `${++version}` } })
       const secret = await request.json()

@@ -43,7 +43,7 @@ test('a revocation that hangs does not delay the others', async () => {
     onRevoke: ({ metadata }) => void (revoked.push(metadata.name) === 39 && others.resolve()),
   })
   const hanging = async (request: Request) => {
-    if (request.url.endsWith('/m0/revoke')) await others.promise
+    if (request.url.endsWith('/m0/revoke?fieldValidation=Strict')) await others.promise
     return respond(request)
   }
   expect(await runAgainst(hanging, 'revoke', EVERYONE)).toMatchObject({ code: 0 })

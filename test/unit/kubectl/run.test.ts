@@ -175,13 +175,13 @@ describe('the request', () => {
     const [request] = requests
     expect(requests).toHaveLength(1)
     expect(`${request?.method} ${request?.url}`).toBe(
-      `POST https://kubectl.invalid/apis/credentials.cozystack.io/v1alpha1/namespaces/tenant-b/credentials/${NAME}/mint`,
+      `POST https://kubectl.invalid/apis/credentials.cozystack.io/v1alpha1/namespaces/tenant-b/credentials/${NAME}/mint?fieldValidation=Strict`,
     )
     expect(request?.headers.has('Authorization')).toBe(false)
     expect(await request?.json()).toEqual({
       apiVersion: 'credentials.cozystack.io/v1alpha1',
       kind: 'CredentialRequest',
-      spec: { preconditions: { resourceVersion: '7', uid: 'u' }, force: false, parallel: false },
+      spec: { preconditions: { resourceVersion: '7', uid: 'u' } },
     })
   })
 
@@ -197,7 +197,7 @@ describe('the request', () => {
 
   test('marks a dry run', async () => {
     const { requests } = await runWith(answer, { args: [NAME, '--dry-run=server'], verb: 'revoke' })
-    expect(requests[0]?.url).toMatch(/\/revoke\?dryRun=All$/)
+    expect(requests[0]?.url).toMatch(/\/revoke\?dryRun=All&fieldValidation=Strict$/)
   })
 
   test('an interruption prints a warning until the password is printed', async () => {

@@ -110,7 +110,8 @@ function commands(): void {
   ])('kubectl mint --to-secret, at %s', async (_step, allowsDryRun, explanation) => {
     const stored = secretWith('login', STORED)
     const { open } = fakeKubectl(async (request) => {
-      if (request.url.endsWith('/mint')) return Response.json(account().respond(request.url, {})[1])
+      if (request.url.endsWith('/mint?fieldValidation=Strict'))
+        return Response.json(account().respond(request.url, {})[1])
       return allowsDryRun && request.url.includes('dryRun') ? Response.json(stored) : serving(stored)(request)
     }, 'db')
     await runPlugin('mint', ['web', '--to-secret=login'], {

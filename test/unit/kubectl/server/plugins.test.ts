@@ -79,7 +79,11 @@ test('mints with the token, and does not open the kubeconfig', async () => {
   const { code, stdout, kubectl } = await mintAt(`${url}/prefix/`, ['-o', 'password'])
   expect({ code, stdout, opened: kubectl.opened }).toEqual({ code: 0, stdout: 'hunter2\n', opened: [] })
   expect(received).toMatchObject([
-    { method: 'POST', url: `/prefix${PATH}/mint`, headers: { authorization: `Bearer ${TOKEN}` } },
+    {
+      method: 'POST',
+      url: `/prefix${PATH}/mint?fieldValidation=Strict`,
+      headers: { authorization: `Bearer ${TOKEN}` },
+    },
   ])
 })
 
