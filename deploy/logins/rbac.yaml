@@ -23,6 +23,10 @@ rules:
   - apiGroups: [delivery.credentials.cozystack.io]
     resources: [logins/status]
     verbs: [update]
+  # To avoid overwriting the admin Secret of an AccountSet.
+  - apiGroups: [delivery.credentials.cozystack.io]
+    resources: [accountsets]
+    verbs: [list]
   - apiGroups: [""]
     resources: [secrets]
     verbs: [get, list, watch, create, update]

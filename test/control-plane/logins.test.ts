@@ -154,13 +154,15 @@ describe.concurrent('a delivery', () => {
     })
   })
 
-  test('with restart: false, nothing is restarted and the old password is revoked after overlapSeconds', async () => {
+  test('with restart: false, nothing is restarted and the old password outlasts overlapSeconds and its pod', async () => {
     const { shop, helper } = await runningShop(place, { spec: { restart: false, overlapSeconds: 3600 } })
     await request(shop, 1)
     await helper.until('Overlapping')
     shop.controls.clockAheadMs += 3_000_000
     expect([await helper.idle(), await shop.origins()]).toEqual([['Overlapping'], ['Minted', 'Minted']])
     shop.controls.clockAheadMs += 601_000
+    expect([await helper.idle(), await shop.lockedOut()]).toEqual([['WaitingForPods'], []])
+    await shop.stopPod('orders-1')
     await helper.until()
     expect([await shop.origins(), await shop.restartId()]).toEqual([['Revoked', 'Minted'], undefined])
   })

@@ -58,7 +58,7 @@ export const READY_REASONS: Readonly<Record<State['reason'], Advice>> = {
   ],
   Invalid: ['The schedule or the time zone is wrong. Deliveries and requests still work.', 'Correct it.'],
   SecretUnusable: [
-    'The Secret does not belong to this Login, cannot be changed, or was rejected as invalid by the API server.',
+    'The Secret does not belong to this Login, holds the admin password of an AccountSet, cannot be changed, or was rejected as invalid by the API server.',
     'Follow the message. You can [hand over an existing Secret](../import/migrating-manually.md#take-over-an-existing-secret).',
   ],
   Revoked: [
@@ -105,13 +105,13 @@ export const ROTATABLE_REASONS: Readonly<Record<'NoObstacle' | Obstacle['reason'
       'Use two accounts. For a StatefulSet, `podManagementPolicy: Parallel` also works.',
     ],
     NoRestart: [
-      'The Login has `restart: false`, but a workload reads the password only when it starts. It will be locked out unless something else, such as your pipeline, restarts it.',
-      'No.',
+      'The Login has `restart: false`, but a workload reads the password only when it starts. With two accounts, a rotation waits until something else, such as your pipeline, restarts it.',
+      'With one account, unless the rotation is requested.',
       "Remove `spec.restart`, mount the Secret without `subPath`, or use Stakater's Reloader.",
     ],
     NoReaders: [
-      'No pod, workload or CronJob references the Secret.',
-      'No.',
+      'No pod, workload or CronJob reads the password from the Secret. The Login stays ready, so that a GitOps tool can still create the workload.',
+      'Unless `overlapSeconds` is set or the rotation is requested.',
       'See [A copy of the Secret](../applications/rotation-without-restarts.md#the-application-reads-a-copy-of-the-secret).',
     ],
     DowntimeOnRestart: [

@@ -116,7 +116,7 @@ const warnOfAccountWithoutPrivileges = (account: DeclaredUser['account']): Maybe
 
 /**
  * Warns if a Login rotates the admin Secret on a schedule, and nothing in the input applies the new password. The Login
- * controller cannot read AccountSets, so nothing would stop this rotation.
+ * controller protects only an admin password that it has not delivered, so nothing would stop this rotation.
  */
 function warnOfRotatedAdminSecret({ spec, namespace }: AccountSetManifest, input: Input): Maybe<Finding> {
   const [login] = input.loginsBySecret(spec.server.adminSecret, namespace, 1)

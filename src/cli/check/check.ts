@@ -196,7 +196,10 @@ const isSubject = ({ object }: Read): boolean =>
   findTypeProblem(object) !== undefined
 
 const isRelated = ({ entry: { kind, mentions, alteredRoles } }: Read): boolean =>
-  NEIGHBORS.some(({ kinds }) => kinds.includes(kind)) || mentions.size > 0 || alteredRoles.size > 0
+  NEIGHBORS.some(({ kinds }) => kinds.includes(kind)) ||
+  kind === 'PushSecret' ||
+  mentions.size > 0 ||
+  alteredRoles.size > 0
 
 /**
  * Selects the account Secrets and the objects that write them. Ordinary Secrets are selected only if there is nothing

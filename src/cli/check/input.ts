@@ -2,7 +2,7 @@
  * The input of `check` or `doctor`, indexed once. A check asks it by name and never scans it, so the time grows in
  * proportion to the input.
  */
-import type { Json } from '../../core/json.ts'
+import { type Json, textAt } from '../../core/json.ts'
 import { parseCredentialName } from '../../credentials/naming.ts'
 import type { EngineOperator } from '../../engines/engine.ts'
 import { indexBy, keyOf } from '../../engines/lookup.ts'
@@ -50,11 +50,14 @@ export function indexInput(entries: readonly Entry[], origin: Origin) {
     objects: indexBy(entries, ({ operator, kind, name }) => (operator ? [keyOf(kind, name)] : [])),
     list: (operator: EngineOperator, kind: string): readonly Json[] => lists.get(operator)?.get(kind) ?? [],
 
-    // The next four are indexed by the name of a Secret.
+    // The next five are indexed by the name of a Secret.
     references: indexBy(references, ({ name }) => [name]),
     workloads: indexBy(entries, ({ consumers }) => consumers.keys()),
     unknownReaders: indexBy(entries, ({ mentions }) => mentions),
     writers: indexBy(entries, ({ object }) => findTargets(object).map(({ name }) => name)),
+    pushSecrets: indexBy(entries, ({ kind, object }) =>
+      kind === 'PushSecret' ? [textAt(object, 'spec', 'selector', 'secret', 'name') ?? ''] : [],
+    ),
 
     /** The references of servers to a Secret that is missing, by `keyOf(name, username)`. */
     dangling: indexBy(dangling, ({ name, username }) => [keyOf(name, username)]),

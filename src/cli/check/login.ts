@@ -41,7 +41,6 @@ export function checkLogin(login: LoginManifest, input: Input): Outcome {
   const fixedClients = findFixedClients(login, accounts, input)
   const isScheduled = spec.rotation.schedule !== '' && !spec.rotation.suspend
   const willRotate = isScheduled && !mayClearObstacles(login)
-  const blocksFail = willRotate && !isClearedByController(login)
 
   const problems = collect([
     ...names.map((account) => findConsentProblem(login, account, input)),
@@ -51,7 +50,9 @@ export function checkLogin(login: LoginManifest, input: Input): Outcome {
     ...findOtherSources(login, input),
     ...clients.map((client) => findMissingKey(client, keys, accounts)),
     ...tableOwner.problems,
-    ...obstacles.map((obstacle) => obstacle.blocks && blocksFail && toFinding(asBlock(obstacle))),
+    ...obstacles.map(
+      (obstacle) => willRotate && blocksSchedule(obstacle, login, input) && toFinding(asBlock(obstacle)),
+    ),
     ...fixedClients.map((obstacle) => obstacle.blocks && willRotate && toFinding(obstacle)),
   ])
   if (problems.length > 0) return failed(problems)
@@ -84,9 +85,19 @@ const toFinding = ({ reason, message, remedy, object }: Obstacle): Finding => ({
   subject: object,
 })
 
+/** Whether the obstacle is known to block a scheduled rotation. */
+function blocksSchedule({ blocks, reason }: Obstacle, login: LoginManifest, input: Input): boolean {
+  // The workload that reads the Secret may be in other files.
+  if (reason === 'NoReaders') return blocks && input.isLive
+  // An earlier rotation does not clear `NoRestart`.
+  return blocks && (reason === 'NoRestart' || !isClearedByController(login))
+}
+
 /** Whether a field has a placeholder whose real value could remove the obstacles to a rotation. */
 const mayClearObstacles = ({ placeholders }: LoginManifest): boolean =>
-  placeholders.some((path) => /^spec\.(restart|rotation\.(suspend|skipChecks)|secret\.data)/.test(path))
+  placeholders.some((path) =>
+    /^spec\.(restart|overlapSeconds|rotation\.(suspend|skipChecks)|secret\.data)/.test(path),
+  )
 
 /**
  * Warns about a `rotation.request` that is not a safe integer. The Login controller reads it from JSON, which rounds
@@ -258,13 +269,18 @@ function findRotationObstacles(
     spec: {
       secret: { data, labels, annotations },
       restart: spec.restart ?? true,
+      ...(spec.overlapSeconds !== undefined && { overlapSeconds: spec.overlapSeconds }),
       rotation: { skipChecks: spec.rotation.skipChecks ?? false },
     },
     accounts,
     consumers,
     secretMetadata: input.secrets(secretName, namespace, 1)[0]?.object.metadata,
   })
-  return obstacles.filter(({ reason }) => reason !== 'NoReaders' || input.hasWorkloads)
+  // Without an account's address, the keys that contain the password are not all known.
+  const mayHaveReader =
+    consumers.length > 0 ? accounts.some(({ address }) => address === undefined) : !input.hasWorkloads
+  const isPushed = input.pushSecrets(secretName, namespace, 1).length > 0 && consumers.length === 0
+  return obstacles.filter(({ reason }) => reason !== 'NoReaders' || !mayHaveReader || isPushed)
 }
 
 function warnOfOrder({ object }: LoginManifest, clients: readonly Located[]): readonly Maybe<Finding>[] {

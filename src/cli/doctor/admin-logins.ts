@@ -1,6 +1,6 @@
 /** Finds a Login that can overwrite the only copy of an admin password, and explains how to detach it. */
 
-import { LOGIN_LABEL } from '../../controllers/logins/secret/secret.ts'
+import { unlabelCommand } from '../../controllers/logins/admin-secret.ts'
 import { shellWord } from '../../core/text.ts'
 import { SECRET_SUFFIX } from '../../credentials/naming.ts'
 import type { AccountSet } from '../../k8s/crds/account-set.ts'
@@ -24,8 +24,7 @@ export function checkAdminLogin(
   if (accountNamespace !== namespace && accountSecrets.some(isUnread)) return []
 
   const commands = [
-    // Without the label, the Login cannot write the Secret, even if a GitOps tool recreates the Login.
-    `kubectl -n ${namespace} label secret ${shellWord(adminSecret)} ${LOGIN_LABEL}-`,
+    unlabelCommand(namespace, adminSecret),
     `kubectl -n ${namespace} delete login ${shellWord(name)}`,
     `kubectl -n ${accountNamespace} delete secret --ignore-not-found ${accountSecrets.map(shellWord).join(' ')}`,
   ]

@@ -1,8 +1,9 @@
 /** The Kubernetes calls that `mintonce rotate` makes for a Login. Every failure becomes a `CallError`. */
 
+import { findAdminSecretUses } from '../../controllers/logins/admin-secret.ts'
 import type { Fetch } from '../../core/deps.ts'
 import { textAt } from '../../core/json.ts'
-import { CallError, unless } from '../../k8s/client/call-error.ts'
+import { CallError } from '../../k8s/client/call-error.ts'
 import { type ApiRequest, requestObject } from '../../k8s/client/client.ts'
 import { collectList } from '../../k8s/client/lists.ts'
 import { accountSetsPath, loginsPath } from '../../k8s/client/paths.ts'
@@ -53,14 +54,8 @@ export function createLoginApi(fetch: Fetch): LoginApi {
         query: { fieldManager: FIELD_MANAGER },
         body: { spec: { rotation: { request } } },
       }),
-    async findAccountSetsUsing({ namespace, name }) {
-      const list = { what: `the AccountSets in ${namespace}`, path: accountSetsPath(namespace) }
-      const names = collectList(fetch, list, (set) =>
-        textAt(set, 'spec', 'server', 'adminSecret') === name ? textAt(set, 'metadata', 'name') : undefined,
-      )
-      // A 404 means that the AccountSet CRD is not installed.
-      return (await names.catch(unless(404))) ?? []
-    },
+    findAccountSetsUsing: async (secret) =>
+      (await findAdminSecretUses(fetch, secret)).map(({ accountSet }) => accountSet),
     findAccountSetsOf(namespace, credentials) {
       const signal = AbortSignal.timeout(LOOKUP_MS)
       const list = { what: `the AccountSets in ${namespace}`, path: accountSetsPath(namespace), signal }

@@ -14,6 +14,7 @@ import type { Secret } from '../../k8s/objects.ts'
 import { toWorkloadPatch } from '../../k8s/pods/kinds.ts'
 import { createEventWriter } from '../runtime/report.ts'
 import { createThrottle } from '../runtime/throttle.ts'
+import { type AdminSecretUse, findAdminSecretUses } from './admin-secret.ts'
 import { type Consumer, kubectlName } from './consumers/consumers.ts'
 import { kindOf, workloadPath } from './consumers/kinds.ts'
 import { type ConsumerListOptions, createConsumerLists } from './consumers/lists.ts'
@@ -65,6 +66,10 @@ export function createCluster(fetch: Fetch, listOptions: ConsumerListOptions = {
       writeStatus(fetch, loginsPath(login.metadata.namespace, login.metadata.name), { ...login, status }),
 
     getSecret: (name: Name): Promise<Secret | undefined> => getSecret(fetch, name),
+
+    /** Empty without permission to list AccountSets, which a pipeline or a role from an earlier release may lack. */
+    findAdminSecretUses: async (secret: Name): Promise<readonly AdminSecretUse[]> =>
+      (await findAdminSecretUses(fetch, secret).catch(unless(403))) ?? [],
 
     /** Creates the Secret, or replaces exactly the version `before`. */
     async writeSecret(

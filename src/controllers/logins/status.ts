@@ -45,7 +45,7 @@ export interface State {
   readonly until?: number | undefined
   /** The latest time for the next reconciliation. Unlike `until`, it does not replace polling. */
   readonly recheckAt?: number | undefined
-  /** The Login counts as ready, although the reason is `Overlapping`. See `spec.readyDuringOverlap`. */
+  /** The Login counts as ready, although its reason is not `Delivered`, as with `spec.readyDuringOverlap`. */
   readonly isReady?: boolean
 }
 
@@ -105,7 +105,7 @@ export function nextStatus(
   const status = reason === 'Delivered' || isReady ? 'True' : 'False'
   const ready = toCondition({ type: 'Ready', status, reason, message })
   const stalled =
-    REASONS[reason] === 'stalled' ? [{ ...ready, type: 'Stalled', status: 'True' } as const] : []
+    REASONS[reason] === 'stalled' && !isReady ? [{ ...ready, type: 'Stalled', status: 'True' } as const] : []
   const reviewed = [
     rotatable ? rotatable.finding && toCondition(rotatable.finding) : findCondition(login, 'Rotatable'),
     health ? health.degraded && toCondition(health.degraded) : findCondition(login, 'Degraded'),

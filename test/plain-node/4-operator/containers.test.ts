@@ -64,7 +64,7 @@ test.concurrent('a variable locks its container out, although the Secret is also
     containers: [container('app', SERVE, { env, volumeMounts })],
     volumes: [{ name: 'login', secret: { secretName: 'orders' } }],
   }
-  const app = await deploy('mounted', deployment(pod), NO_RESTART)
+  const app = await deploy('mounted', deployment(pod), { ...NO_RESTART, rotation: { skipChecks: true } })
   await app.rotate()
   await app.awaitLog('FATAL')
   const message = await app.awaitDegraded('PodsLockedOut')

@@ -25,11 +25,10 @@ afterAll(removeApplications)
 
 test.concurrent('nothing is reported once the application has restarted, although its init container has not', async () => {
   const exitsOnFailure = container('app', `while ${LOG_IN}; do sleep 3; done; exit 1`)
-  const app = await deploy(
-    'restarted',
-    deployment({ ...MIGRATION, containers: [exitsOnFailure] }),
-    NO_RESTART,
-  )
+  const app = await deploy('restarted', deployment({ ...MIGRATION, containers: [exitsOnFailure] }), {
+    ...NO_RESTART,
+    rotation: { skipChecks: true },
+  })
   const pod = await app.run('get pods -o name')
   await app.rotate('--wait')
   await app.awaitLog('restarted-b')

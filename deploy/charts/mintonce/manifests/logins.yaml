@@ -547,6 +547,12 @@ rules:
   verbs:
   - update
 - apiGroups:
+  - delivery.credentials.cozystack.io
+  resources:
+  - accountsets
+  verbs:
+  - list
+- apiGroups:
   - ""
   resources:
   - secrets

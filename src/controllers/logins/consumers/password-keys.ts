@@ -4,6 +4,7 @@ import { findKeysWith } from '../obstacles/setup.ts'
 import type { ObservedState } from '../plan/step.ts'
 import type { Delivery } from '../secret/secret.ts'
 import type { Consumer } from './consumers.ts'
+import type { SecretRead } from './reads.ts'
 import { takesAny } from './uses.ts'
 
 /** Returns the keys of the Login's Secret whose values contain the password, plus `ALL_KEYS`. */
@@ -22,4 +23,19 @@ export function isDoneWithPassword(pod: Consumer, passwordKeys: ReadonlySet<stri
   // `mayBePassedOn`: a finished container may have left the password in a volume that it shares with an unfinished one.
   const inUse = reads.filter(({ hasFinished, mayBePassedOn }) => !hasFinished || mayBePassedOn)
   return hasFinishedContainer && !inUse.some(({ keys }) => takesAny(keys, passwordKeys))
+}
+
+/**
+ * The reads that leave a pod with a password that it cannot reload: variables and `subPath` files. If only finished
+ * containers have read the password, those that may have left it in a shared volume.
+ */
+export function findFixedReads(
+  { reads = [] }: Consumer,
+  passwordKeys: ReadonlySet<string>,
+): readonly SecretRead[] {
+  const ofPassword = reads.filter(({ keys }) => takesAny(keys, passwordKeys))
+  const unfinished = ofPassword.filter(({ hasFinished }) => !hasFinished)
+  return unfinished.length > 0
+    ? unfinished.filter(({ isUpdated }) => !isUpdated)
+    : ofPassword.filter(({ mayBePassedOn }) => mayBePassedOn)
 }

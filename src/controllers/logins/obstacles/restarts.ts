@@ -4,7 +4,7 @@ import type { DowntimeCause } from '../consumers/downtime.ts'
 import { describeRestartBlocker, findRestartCommand, kubectlIn } from '../consumers/remedies.ts'
 import { keysAtStart, takesAny } from '../consumers/uses.ts'
 import type { Obstacle } from './obstacle.ts'
-import type { Rule } from './rule.ts'
+import type { Context, Rule } from './rule.ts'
 import type { RotationSetup } from './setup.ts'
 
 const ADD_ACCOUNT = 'add a second account to spec.credentials.names'
@@ -13,10 +13,8 @@ const ADD_ACCOUNT = 'add a second account to spec.credentials.names'
  * Finds a consumer whose pods the Login controller cannot replace. With one account, minting invalidates the password of
  * those pods. With two, the rotation only waits for them.
  */
-export const findBlockedRestart: Rule = (
-  consumer,
-  { spec, accounts, passwordKeys, namespace, controllers, updatedRollouts },
-) => {
+export const findBlockedRestart: Rule = (consumer, context) => {
+  const { spec, accounts, namespace, updatedRollouts } = context
   const cause = describeRestartBlocker(consumer)
   if (spec.restart === false || !cause) return undefined
   const { restartBlocker } = consumer
@@ -39,18 +37,23 @@ export const findBlockedRestart: Rule = (
       remedy: `${replace} when it does`,
     }
 
+  return {
+    reason,
+    blocks: staysLockedOut(consumer, context),
+    message: `${cause}, so after a rotation of the only account its pods keep a password that no longer works`,
+    remedy: `${ADD_ACCOUNT}, or ${adviseOnRestartBlocker(consumer, replace)}`,
+  }
+}
+
+/** Whether the consumer's pods would keep an invalid password unless the Login controller or a person replaces them. */
+function staysLockedOut(consumer: Consumer, { passwordKeys, controllers }: Context): boolean {
   const hasPods = !consumer.isScaledToZero || controllers.has(kubectlName(consumer))
   // Variables and `subPath` files are read only at startup. Stakater's Reloader would restart the pods by itself.
   const keepsOldPassword =
     hasPods && takesAny(keysAtStart(consumer.uses), passwordKeys) && !consumer.hasReloader
   // Knative terminates idle pods, and the controller of a kind that mintonce does not restart may watch the Secret.
-  const mayEndByItself = restartBlocker === 'Knative' || restartBlocker === 'foreign'
-  return {
-    reason,
-    blocks: keepsOldPassword && !mayEndByItself,
-    message: `${cause}, so after a rotation of the only account its pods keep a password that no longer works`,
-    remedy: `${ADD_ACCOUNT}, or ${adviseOnRestartBlocker(consumer, replace)}`,
-  }
+  const mayEndByItself = consumer.restartBlocker === 'Knative' || consumer.restartBlocker === 'foreign'
+  return keepsOldPassword && !mayEndByItself
 }
 
 /** What a person can do before the rotation, so that it is not blocked. */
@@ -125,14 +128,21 @@ export const findOrderedRollout: Rule = (consumer, { spec, accounts }) => {
   }
 }
 
-/** With `restart: false`, finds a consumer that reads the password only at startup and has no Reloader annotation. */
-export const findMissingRestart: Rule = (consumer, { spec, passwordKeys }) => {
+/**
+ * With `restart: false`, finds a consumer that reads the password only at startup and has no Reloader annotation. With two
+ * accounts, the rotation waits for its pods. With one, minting locks them out, unless whoever requests it restarts them.
+ */
+export const findMissingRestart: Rule = (consumer, context) => {
+  const { spec, accounts, passwordKeys } = context
   if (spec.restart !== false || isBatch(consumer) || consumer.hasReloader) return undefined
   if (!takesAny(keysAtStart(consumer.uses), passwordKeys)) return undefined
+  const hasOneAccount = accounts.length === 1
+  const effect = hasOneAccount ? 'cannot log in unless' : 'the rotation waits until'
   return {
     reason: 'NoRestart',
-    blocks: false,
-    message: `${kubectlName(consumer)} keeps the old password after a rotation, because restart is false, and cannot log in unless something else restarts it`,
+    blocks: hasOneAccount && staysLockedOut(consumer, context),
+    allowsRequest: true,
+    message: `${kubectlName(consumer)} keeps the old password after a rotation, because restart is false, and ${effect} something else restarts it`,
     remedy:
       'remove spec.restart and spec.overlapSeconds, mount the Secret without subPath, or add a Reloader annotation',
   }

@@ -14,7 +14,7 @@ export interface RotationSetup {
   /** The namespace of the Login. Undefined if its manifest has none. */
   readonly namespace: string | undefined
   readonly secretName: string
-  readonly spec: Pick<LoginSpec, 'secret' | 'restart' | 'rotation'>
+  readonly spec: Pick<LoginSpec, 'secret' | 'restart' | 'overlapSeconds' | 'rotation'>
   /** The accounts in the spec. One without a `format` is assumed to need a username, unless `isUnknown` is set. */
   readonly accounts: readonly {
     readonly username: string

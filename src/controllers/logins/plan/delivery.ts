@@ -43,6 +43,7 @@ import {
   type ObservedState,
   stopWith,
 } from './step.ts'
+import { rejectAdminSecret } from './unusable.ts'
 import { awaitAccounts, awaitEngine, awaitUsers } from './waits.ts'
 
 /** How long another controller instance has for its next step before this one takes over. */
@@ -74,8 +75,8 @@ export function deliverNewPassword(
   cause: MintCause,
   last: Delivery | undefined,
 ): LoginStep {
-  const waiting = awaitAccounts(observed)
-  if (waiting) return waiting
+  const stop = awaitAccounts(observed) ?? rejectAdminSecret(observed)
+  if (stop) return stop
 
   const { accounts, held, consumers } = observed
   const minted = held && accounts.get(fullName(held))
@@ -179,7 +180,9 @@ function rejectLockout(
   if (!isRotation(cause) || observed.login.spec.rotation?.skipChecks) return undefined
   if (!observed.consumers) return { do: 'find-consumers', triesRestarts: true }
   // Only a fixed username blocks a move to other accounts, because the old password works until its pods are gone.
-  const blocks = findBlocks(observed).filter(({ allowsRequest }) => !allowsRequest || isUnattended(cause))
+  const blocks = findBlocks(observed)
+    .filter(({ allowsRequest }) => !allowsRequest || isUnattended(cause))
+    .filter(({ reason }) => reason !== 'NoReaders' || !observed.isListDenied)
   const block = cause === 'accounts' ? blocks.find(isFixedUsername) : blocks[0]
   const mintsActiveAccount = last !== undefined && holds(account, last)
   if (!block) return mintsActiveAccount ? awaitReadyRollouts(observed, account) : undefined
@@ -195,6 +198,8 @@ function rejectLostAccess(observed: ObservedState, cause: MintCause): LoginStep 
 
 function stopAt(block: Obstacle): LoginStep {
   const message = `the rotation has not started, and the password still works. ${describeBlock(block)}`
+  // A GitOps tool may create the first consumer only once the Login is ready, as after a restore into a new cluster.
+  if (block.reason === 'NoReaders') return stopWith('RotationBlocked', message, { isReady: true })
   return stopWith('RotationBlocked', message, block.object ? { waitingFor: block.object } : {})
 }
 

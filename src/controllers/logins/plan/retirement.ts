@@ -1,10 +1,15 @@
-/** The second half of a rotation: replace the old pods (with `restart: false`, await the overlap), then revoke. */
+/** The second half of a rotation: replace the old pods (with `restart: false`, wait for them), then revoke. */
 import { toTimestamp } from '../../../core/text.ts'
 import { fullName, type Login, rotationRequest } from '../../../k8s/crds/login.ts'
 import { holds, type LoginAccount, toPasswordRef } from '../accounts.ts'
 import { findTemplatesToUpdate, rolloutsOf } from '../consumers/argo-rollouts.ts'
 import { type Consumer, isArgoRollout, isPod, isRestartable, kubectlName } from '../consumers/consumers.ts'
-import { describeOldPods, findOldConsumers, findOldUntil } from '../consumers/old-pods.ts'
+import {
+  describeOldPods,
+  describeUnreloadedPods,
+  findOldConsumers,
+  findOldUntil,
+} from '../consumers/old-pods.ts'
 import { chooseRestartTimes } from '../consumers/restart-at.ts'
 import { findLockouts } from '../health/lockouts.ts'
 import { addRestarts } from '../health/restarts.ts'
@@ -25,7 +30,9 @@ export function finishRotation(observed: ObservedState, intact: IntactDelivery):
 
   const { restart = true } = observed.login.spec
   return (
-    (restart ? replaceOldPods(observed, intact) : awaitOverlap(observed, intact)) ??
+    (restart
+      ? replaceOldPods(observed, intact)
+      : (awaitOverlap(observed, intact) ?? awaitUnreloadedPods(observed, intact))) ??
     revokeOldPassword(observed, intact) ??
     awaitRevokes(observed, intact) ??
     recordFinish(observed, intact)
@@ -120,6 +127,19 @@ function awaitOverlap({ login, now }: ObservedState, { last }: IntactDelivery): 
     until,
     isReady,
   })
+}
+
+/** No overlap helps a pod that has read the password only at startup, so the old password stays until that pod is gone. */
+function awaitUnreloadedPods(observed: ObservedState, intact: IntactDelivery): LoginStep | undefined {
+  const { login, consumers, now } = observed
+  const { last, secret } = intact
+  if (login.spec.rotation?.skipChecks || findUnrevoked(observed, intact).length === 0) return undefined
+  if (!consumers) return { do: 'find-consumers' }
+  const pods = findOldConsumers(consumers, { login, secret, last, now })
+  const pod = pods.find(({ isTerminating }) => !isTerminating) ?? pods[0]
+  if (!pod) return undefined
+  const message = describeUnreloadedPods(login.metadata.namespace, pods, pod)
+  return stopWith('WaitingForPods', message, { waitingFor: kubectlName(pod) })
 }
 
 /** When the overlap after a delivery ends. The recorded time is rounded down, so the overlap gets an extra second. */

@@ -2,6 +2,7 @@
 import type { Login, WorkloadRestart } from '../../../k8s/crds/login.ts'
 import type { Secret } from '../../../k8s/objects.ts'
 import type { Accounts, LoginAccount } from '../accounts.ts'
+import type { AdminSecretUse } from '../admin-secret.ts'
 import type { Consumer } from '../consumers/consumers.ts'
 import type { Delivery, PasswordRef } from '../secret/secret.ts'
 import type { UserCredentials } from '../secret/user-credentials.ts'
@@ -12,8 +13,12 @@ export interface ObservedState {
   readonly login: Login
   readonly secret: Secret | undefined
   readonly accounts: Accounts
+  /** The AccountSets that have the Secret as their admin Secret. They are looked up only if it has no delivery record. */
+  readonly adminUses?: readonly AdminSecretUse[]
   /** Undefined until the planner asks for the consumers with a `find-consumers` step. */
   readonly consumers?: readonly Consumer[]
+  /** `consumers` is empty because the controller may not list them, which `restart: false` allows. */
+  readonly isListDenied?: boolean
   /** A password that this process has minted but not yet delivered. It is still the current password of its account. */
   readonly held: (PasswordRef & UserCredentials & { readonly cause?: MintCause }) | undefined
   /** Identifies this process. */

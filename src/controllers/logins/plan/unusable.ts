@@ -1,6 +1,10 @@
-/** The first phase of the planner: stops the Login if the controller cannot or must not write the Secret. */
-import { type Login, secretName } from '../../../k8s/crds/login.ts'
+/** Stops the Login if the controller cannot or must not write the Secret. */
+import { decodeData } from '../../../core/text.ts'
+import { type Login, secretName, secretOf } from '../../../k8s/crds/login.ts'
 import type { OwnerReference, Secret } from '../../../k8s/objects.ts'
+import { listedAccounts } from '../accounts.ts'
+import { appliesAdminPassword, unlabelCommand } from '../admin-secret.ts'
+import { findKeysWith } from '../obstacles/setup.ts'
 import { LOGIN_LABEL, readDelivery } from '../secret/secret.ts'
 import { type LoginStep, type ObservedState, stopWith } from './step.ts'
 
@@ -11,7 +15,42 @@ const DOWNTIME = 'With one account, new connections then fail until the pods are
 export function rejectUnusableSecret({ login, secret }: ObservedState): LoginStep | undefined {
   if (!secret) return undefined
   const problem = findOtherOwner(login, secret) ?? findWriteProblem(login, secret)
-  if (!problem) return undefined
+  return problem ? reject(login, problem) : undefined
+}
+
+/**
+ * Keeps a delivery from overwriting an admin password that the Login did not deliver. The exception is the account of the
+ * admin user itself, if its engine is known to apply the new password.
+ */
+export function rejectAdminSecret({
+  login,
+  secret,
+  accounts,
+  adminUses = [],
+}: ObservedState): LoginStep | undefined {
+  const listed = listedAccounts(login, accounts)
+  const read = (key: string) => decodeData(secret?.data?.[key])
+  const overwritten = [...findKeysWith('password', { spec: login.spec, accounts: listed })].filter(read)
+  const isApplied = appliesAdminPassword(
+    listed,
+    secretOf(login),
+    adminUses.map(({ accountSet }) => accountSet),
+  )
+
+  for (const { accountSet, usernameKey = 'username', passwordKey } of adminUses) {
+    const keys = overwritten.filter((key) => passwordKey === undefined || key === passwordKey)
+    const isAdminsAccount = listed.some(({ username }) => username === read(usernameKey))
+    if (keys.length === 0 || (isApplied && isAdminsAccount)) continue
+    const unlabel = unlabelCommand(login.metadata.namespace, secretName(login))
+    return reject(
+      login,
+      `is the admin Secret of AccountSet ${accountSet}, and may have the only copy of its password: ${RENAME}, and run "${unlabel}". Only if the server applies each password that this Login delivers, remove these keys from the Secret instead: ${keys.join(', ')}`,
+    )
+  }
+  return undefined
+}
+
+function reject(login: Login, problem: string): LoginStep {
   const name = secretName(login)
   return stopWith('SecretUnusable', `Secret ${name} ${problem}`, { waitingFor: `secret/${name}` })
 }

@@ -7,13 +7,14 @@ import {
   type Login,
   type Name,
   secretName,
+  secretOf,
 } from '../../../k8s/crds/login.ts'
 import type { Secret } from '../../../k8s/objects.ts'
 import { type Accounts, holds, isListed, type LoginAccount, outOfReach, toAccount } from '../accounts.ts'
 import { CHECKS_NEEDED } from '../plan/sessions.ts'
 import type { ObservedState } from '../plan/step.ts'
 import { findClaim, findUnrecorded, lastDelivery } from '../secret/last-delivery.ts'
-import { type MintClaim, readDelivery, recordedPasswords } from '../secret/secret.ts'
+import { LOGIN_LABEL, type MintClaim, readDelivery, recordedPasswords } from '../secret/secret.ts'
 import { type LoginServices, type Memory, unwrap, within } from './services.ts'
 
 /** What the reconciliation has read so far. If it fails, the status is based on this. */
@@ -62,12 +63,15 @@ export async function observe(
   const last = lastDelivery(login, secret)
   if (last?.retiring.every((old) => accounts.get(fullName(old))?.origin === 'Revoked'))
     memory.retiredById = last.id
+  const isHandedOver = secret?.metadata.labels?.[LOGIN_LABEL] === metadata.name && !readDelivery(secret)
+  const adminUses = isHandedOver ? await cluster.findAdminSecretUses(secretOf(login)) : []
   const now = services.now()
   const quietMs = now - findQuietSince(memory, now, claim, accounts)
   return {
     login,
     secret,
     accounts,
+    adminUses,
     held: memory.held,
     controllerId,
     now,

@@ -118,5 +118,5 @@ async function decide(observed: ObservedState, consumerView: ConsumerView): Prom
   const found = step.triesRestarts
     ? await consumerView.beforeRotation(observed)
     : await consumerView.current(observed)
-  return plan({ ...observed, consumers: found })
+  return plan({ ...observed, consumers: found, isListDenied: consumerView.isListDenied() })
 }

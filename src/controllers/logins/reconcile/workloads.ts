@@ -43,6 +43,7 @@ export function createConsumerView({ cluster }: LoginServices, memory: Memory) {
   /** By workload: why the dry run of its restart was rejected. */
   const rejected = new Map<string, string>()
   let hasTriedAll = false
+  let isListDenied = false
 
   const list = (login: Login, maxAgeMs: number) => cluster.findConsumers(secretOf(login), maxAgeMs)
   /**
@@ -55,6 +56,14 @@ export function createConsumerView({ cluster }: LoginServices, memory: Memory) {
     const id = lastDelivery(login, secret)?.id
     if (!listed || listed.id !== id) listed = { id, consumers: await list(login, 0) }
     return listed.consumers
+  }
+
+  /** Treats a forbidden list as empty if `spec.restart` is false, because such a Login works without that permission. */
+  async function ifPermitted({ login }: ObservedState, listing: Promise<readonly Consumer[]>) {
+    if (login.spec.restart !== false) return listing
+    const consumers = await listing.catch(unless(403))
+    isListDenied = !consumers
+    return consumers ?? []
   }
 
   /** Adds the outcome of this process's restarts: failed, or undone by a controller. */
@@ -115,6 +124,7 @@ export function createConsumerView({ cluster }: LoginServices, memory: Memory) {
     },
     withRestarts,
     withTrials,
+    isListDenied: (): boolean => isListDenied,
 
     /** Restarts the workloads, and names those that succeeded. Rejections appear in the next result of `current`. */
     async restart(login: Login, restart: Restart): Promise<readonly string[]> {
@@ -132,18 +142,6 @@ export function createConsumerView({ cluster }: LoginServices, memory: Memory) {
       return done
     },
   }
-}
-
-/**
- * Treats a forbidden list as empty if `spec.restart` is false, because such a Login needs no permission to list
- * workloads.
- */
-async function ifPermitted(
-  { login }: ObservedState,
-  listing: Promise<readonly Consumer[]>,
-): Promise<readonly Consumer[]> {
-  if (login.spec.restart !== false) return listing
-  return (await listing.catch(unless(403))) ?? []
 }
 
 /** Restarts the workloads, or tries to as a dry run. A failure does not stop the others. Returns the errors by workload. */

@@ -230,7 +230,7 @@ describe('rotation obstacles', () =>
     [
       'a copy of the Secret',
       (e) => e.run(READS_A_COPY),
-      /warning: no pod, workload or CronJob reads Secret orders-login/,
+      /warning: no pod, workload or CronJob reads the password from Secret orders-login/,
     ],
     [
       'no workload in the input',

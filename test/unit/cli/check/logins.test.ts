@@ -183,6 +183,29 @@ test.each<[string, number, ...object[]]>([
   expect(code === 0 ? stdout : stderr).toContain('but not the username')
 })
 
+test('warns that a schedule is blocked if only a PushSecret reads the Secret, unless the overlap is set', async () => {
+  const push = {
+    apiVersion: 'external-secrets.io/v1alpha1',
+    kind: 'PushSecret',
+    metadata: { name: 'push' },
+    spec: { selector: { secret: { name: 'orders' } } },
+  }
+  const blocked = expect.stringContaining('a schedule is blocked')
+  expect(await checkAll(SCHEDULED, ...pair(), push)).toMatchObject({ code: 0, stdout: blocked })
+  const overlapping = login({ rotation: { schedule: '@daily' }, restart: false, overlapSeconds: 7200 })
+  for (const objects of [[overlapping, push], [SCHEDULED]])
+    expect((await checkAll(...objects, ...pair())).stdout).not.toEqual(blocked)
+})
+
+test('a schedule fails for one account whose pods are not restarted, even after earlier rotations', async () => {
+  const { spec, ...rotated } = judged('Unknown', 'NoRestart')
+  const one = { ...rotated, spec: { ...spec, credentials: { names: ['db.a'] }, restart: false } }
+  expect(await checkAll(one, ...pair(), workload(env('password')))).toMatchObject({
+    code: 1,
+    stderr: expect.stringContaining('restart is false'),
+  })
+})
+
 const accountSet = (accounts: readonly object[], engine = 'postgresql') => ({
   apiVersion: SCHEDULED.apiVersion,
   kind: 'AccountSet',

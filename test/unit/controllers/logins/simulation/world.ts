@@ -199,6 +199,7 @@ export class World {
     listLogins: async () => [this.login],
     getLogin: async () => this.login,
     getSecret: async () => this.secret,
+    findAdminSecretUses: async () => [],
     setStatus: async ({ metadata }, status) => {
       const text = JSON.stringify(status)
       this.published.push(text)
