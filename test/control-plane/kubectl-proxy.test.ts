@@ -207,7 +207,7 @@ test('a confirmed mint starts no kubectl for a request, and does not load the Fe
   const { result, lines } = await start(server, ['-o=password'], { user: { token: server.token } })
   expect(await result).toEqual({ code: 0, stdout: 'hunter2\n', stderr: 'Warning: suspended\n' })
   const requests = server.received.filter(({ url }) => !url.includes('watch=1'))
-  expect(requests.map(({ url }) => basename(url))).toEqual(['mint', 'web'])
+  expect(requests.map(({ url }) => basename(url))).toEqual(['mint?fieldValidation=Strict', 'web'])
   expect((await lines('started')).toSorted()).toEqual(['config', 'proxy', 'version'])
 })
 
@@ -252,7 +252,7 @@ test('without a credential plugin, the proxy sends every request, and the checks
     'revoke?dryRun=All&fieldValidation=Strict',
     'web',
   ])
-  expect(calls.slice(4)).toEqual(['mint', 'web', 'revoke'])
+  expect(calls.slice(4)).toEqual(['mint?fieldValidation=Strict', 'web', 'revoke?fieldValidation=Strict'])
   expect((await lines('started')).toSorted()).toEqual(['config', 'proxy', 'version'])
 })
 
