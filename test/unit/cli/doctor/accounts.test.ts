@@ -321,7 +321,7 @@ describe('rotation obstacles', () =>
     [
       'a copy of the Secret',
       (c) => run(c, READS_A_COPY),
-      /^warning logins .* no pod, workload or CronJob reads/,
+      /^error logins .* no pod, workload or CronJob reads .* a schedule is blocked/,
     ],
     [
       'Deployments that are closed to the user',
