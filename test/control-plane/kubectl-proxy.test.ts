@@ -51,8 +51,10 @@ async function startServer() {
     // A watch that stays silent.
     if (url.includes('watch=1')) return response.flushHeaders()
     const [code, answer] = state.api.respond(url, JSON.parse(body || '{}').spec)
-    if (url.endsWith('/mint')) response.setHeader('Warning', '299 - "suspended"')
-    return state.breaksMint && url.endsWith('/mint') ? response.destroy() : answerJson(response, answer, code)
+    if (url.endsWith('/mint?fieldValidation=Strict')) response.setHeader('Warning', '299 - "suspended"')
+    return state.breaksMint && url.endsWith('/mint?fieldValidation=Strict')
+      ? response.destroy()
+      : answerJson(response, answer, code)
   }, pair)
   const webSockets = new WebSocketServer({ noServer: true })
   served.server.on('upgrade', (request, socket, head) => {
@@ -205,7 +207,7 @@ test('a confirmed mint starts no kubectl for a request, and does not load the Fe
   const { result, lines } = await start(server, ['-o=password'], { user: { token: server.token } })
   expect(await result).toEqual({ code: 0, stdout: 'hunter2\n', stderr: 'Warning: suspended\n' })
   const requests = server.received.filter(({ url }) => !url.includes('watch=1'))
-  expect(requests.map(({ url }) => basename(url))).toEqual(['mint', 'web'])
+  expect(requests.map(({ url }) => basename(url))).toEqual(['mint?fieldValidation=Strict', 'web'])
   expect((await lines('started')).toSorted()).toEqual(['config', 'proxy', 'version'])
 })
 
@@ -244,8 +246,13 @@ test('without a credential plugin, the proxy sends every request, and the checks
     user: { token: server.token },
   })
   expect(await result).toMatchObject({ code: 0 })
-  expect(calls.slice(0, 4).toSorted()).toEqual(['db', 'portforward?ports=5432', 'revoke?dryRun=All', 'web'])
-  expect(calls.slice(4)).toEqual(['mint', 'web', 'revoke'])
+  expect(calls.slice(0, 4).toSorted()).toEqual([
+    'db',
+    'portforward?ports=5432',
+    'revoke?dryRun=All&fieldValidation=Strict',
+    'web',
+  ])
+  expect(calls.slice(4)).toEqual(['mint?fieldValidation=Strict', 'web', 'revoke?fieldValidation=Strict'])
   expect((await lines('started')).toSorted()).toEqual(['config', 'proxy', 'version'])
 })
 
