@@ -101,6 +101,34 @@ function testLevels(kit: Kit, isImitation: boolean): void {
     await expect(shop.enter(user)).rejects.toThrow('denied')
   })
 
+  test.runIf(kit.isPostgresql)(
+    'without a free connection, an application keeps owner until write is ready, and a person does not',
+    async () => {
+      const shop = await createShop(kit, { createDatabase: true })
+      const application = await shop.add({ access: 'owner', rotates: 'twoUsers' })
+      const person = await shop.add({ access: 'owner', identity: { team: 'developers', person: 'jane' } })
+      await shop.apply()
+      await (await shop.enter(application)).query('CREATE TABLE orders (total INT)')
+      const tries = ['DELETE FROM orders', 'TRUNCATE orders']
+      const limitConnections = (count: number) =>
+        kit.asAdmin(`ALTER DATABASE ${shop.sql} CONNECTION LIMIT ${count}`)
+
+      await limitConnections(1)
+      for (const user of [application, person]) user.spec = { ...user.spec, access: 'write' }
+      expect((await shop.reconcile()).results[0]).toMatchObject({
+        state: 'Pending',
+        message: expect.stringMatching(/^Until access: write is ready, the user keeps .* connections/),
+      })
+      await limitConnections(-1)
+      expect(await allowedOf(await shop.enter(application), tries)).toEqual(tries)
+      await expect(shop.enter(person)).rejects.toThrow('denied')
+
+      await shop.apply()
+      for (const user of [application, person])
+        expect(await allowedOf(await shop.enter(user), tries)).toEqual(['DELETE FROM orders'])
+    },
+  )
+
   test('rejects a system database, and grants nothing on it', async () => {
     const database = kit.isPostgresql ? 'template1' : 'mysql'
     const listener = await startListener(kit)

@@ -23,6 +23,8 @@ import { rolesOf } from './privileges.ts'
 import { type DesiredState, type Swept, sweepUsers } from './sweep.ts'
 
 type Problem = NonNullable<Report['problem']>
+/** A user or a team. */
+type Entry = PrivilegeSpec & Pick<DesiredUser, 'rotates'>
 
 /** The state of the database and its access levels when a sweep begins. */
 interface AccessState {
@@ -184,13 +186,13 @@ const reportOn = ({ report }: AccessState, level: Access): Report | undefined =>
  * Replaces `access` with the roles or privileges that it stands for. If that is not possible yet, the user is returned
  * unchanged. `plan` then leaves its current privileges as they are.
  */
-function resolveAccess<T extends PrivilegeSpec>(accessState: AccessState, user: T): T | Omit<T, 'access'> {
+function resolveAccess<T extends Entry>(accessState: AccessState, user: T): T | Omit<T, 'access'> {
   const { access, ...withoutAccess } = user
   if (!access) return user
 
   const level = accessState.found?.levels[access]
   if (!level) return user
-  if (awaitsPreparation(accessState, access, level)) return user
+  if (awaitsPreparation(accessState, access, level) || keepsLevelForLogin(accessState, user)) return user
   if (awaitsRoleCheck(accessState, user)) return user
 
   const memberOf = [...(level.privileges?.memberOf ?? []), ...(user.memberOf ?? [])]
@@ -209,6 +211,16 @@ function awaitsPreparation(accessState: AccessState, access: Access, level: Foun
   // Stop waiting once a preparation has finished, even with a failure, so that the account does not keep a higher level.
   const hasFinished = level.rejection !== undefined || reportOn(accessState, access) !== undefined
   return !hasFinished
+}
+
+/**
+ * Whether a Login's user keeps its privileges even after a failed preparation, because its application would otherwise have
+ * none. That lasts only as long as the status reports the problem.
+ */
+function keepsLevelForLogin(accessState: AccessState, { access, rotates }: Entry): boolean {
+  if (rotates === undefined || access === undefined || access === 'owner') return false
+  const level = accessState.found?.levels[access]
+  return level?.isReady === false && findLevelProblem(accessState, access) !== undefined
 }
 
 /** The roles in `memberOf` that may be combined with `write` only after a preparation has found that safe. */
@@ -323,19 +335,19 @@ const noteInspection = (
 ): Pick<UserResult, 'awaitsInspection'> =>
   access && hasLevelRoles && report === undefined ? { awaitsInspection: true } : {}
 
-function findProblem(accessState: AccessState, privileges: PrivilegeSpec): Problem | undefined {
+function findProblem(accessState: AccessState, entry: Entry): Problem | undefined {
   const problem =
-    findDatabaseProblem(accessState) ??
-    (privileges.access && findLevelProblem(accessState, privileges.access))
-  return (
-    problem ?? (awaitsRoleCheck(accessState, privileges) ? preparing(accessState.desiredAccess) : undefined)
-  )
+    findDatabaseProblem(accessState) ?? (entry.access && findLevelProblem(accessState, entry.access))
+  if (!problem) return awaitsRoleCheck(accessState, entry) ? preparing(accessState.desiredAccess) : undefined
+  if (!keepsLevelForLogin(accessState, entry)) return problem
+  const wait = `Until access: ${entry.access} is ready, the user keeps any privileges that it has.`
+  return { state: problem.state, message: `${wait} ${problem.message}` }
 }
 
 /** Adds the problems and warnings of the database and of the access level. */
 function withLevel<T extends UserResult | TeamResult>(
   accessState: AccessState,
-  privileges: PrivilegeSpec,
+  privileges: Entry,
   result: T,
 ): T {
   const problem = findProblem(accessState, privileges)

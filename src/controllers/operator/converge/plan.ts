@@ -119,7 +119,7 @@ function planOwnUser(input: PlanInput, found: FoundUser, marker: OwnershipMarker
   const hasUnknownPrivileges = desired.isRemoved || desired.access !== undefined
   const keepsPrivileges = hasUnknownPrivileges || privilegesProblem !== undefined
   const privileges = keepsPrivileges
-    ? { steps: [], warnings: [] }
+    ? { steps: planDemotion(input, found, marker), warnings: [] }
     : planPrivileges(server, desired, found, marker)
   if (privileges.steps.length > 0 && !input.skipsPrivileges)
     return { steps: privileges.steps, isForPrivileges: true }
@@ -138,6 +138,13 @@ function planOwnUser(input: PlanInput, found: FoundUser, marker: OwnershipMarker
     rejection: password.rejection ?? privilegesProblem,
     warnings: [...(password.warnings ?? []), ...privileges.warnings],
   }
+}
+
+/** A team member who acts as a role, as `owner` does on PostgreSQL, loses it without waiting for `read` or `write`. */
+function planDemotion({ server, desired }: PlanInput, found: FoundUser, marker: OwnershipMarker) {
+  const { identity, access } = desired
+  const isDemoted = identity && marker.role !== undefined && (access === 'read' || access === 'write')
+  return isDemoted ? planPrivileges(server, {}, found, marker).steps : []
 }
 
 /** Plans for an owned user that has become ineligible, such as a superuser. It can be revoked, but gets no password. */

@@ -12,6 +12,7 @@ import type { ReconcileOptions } from '../../../../../src/databases/database.ts'
 import type { DesiredUser } from '../../../../../src/databases/desired-user.ts'
 import type { Endpoint } from '../../../../../src/databases/endpoint.ts'
 import { Outage, Rejection, WrongPassword } from '../../../../../src/databases/errors.ts'
+import type { FoundUser } from '../../../../../src/databases/found-user.ts'
 import { roleNameOf } from '../../../../../src/databases/level-role-names.ts'
 import { readMarker, writeDatabaseMarker } from '../../../../../src/databases/ownership-marker.ts'
 import type { Converged } from '../../../../../src/databases/results.ts'
@@ -234,6 +235,47 @@ test.each([
     state: 'Pending',
     message: expect.stringContaining('Shut out.'),
   })
+  expect(shop.privileges()).toEqual(privileges)
+})
+
+describe("a Login's user", () => {
+  const SPEC = { access: 'read', rotates: 'twoUsers' } as const
+
+  test.each([
+    ['cannot connect', () => Promise.reject(new Outage('LoginRefused', 'Fix this.'))],
+    ['lacks a privilege', async () => ({ read: { failure: 'Fix this.', warnings: [] } })],
+  ])('keeps its privileges while the preparation %s', async (_, failing) => {
+    const shop = createShop()
+    const { prepare } = shop
+    shop.prepare = failing
+    expect((await shop.reconcile(SPEC))?.message).toMatch(/^Until access: read is ready, .* Fix this\.$/)
+    expect(shop.privileges()).toEqual([{ memberOf: 'old' }])
+
+    shop.prepare = prepare
+    expect(await shop.reconcile(SPEC)).toMatchObject({ state: 'Applied' })
+    expect(shop.privileges()).toEqual([{ memberOf: 'shop_read' }])
+  })
+
+  test('is not applied with its old privileges if the access level has nothing to get', async () => {
+    const shop = createShop()
+    shop.levels = { ...shop.levels, read: { ...READ, isReady: false } }
+    shop.prepare = async () => ({ read: { warnings: [] } })
+    expect(await shop.reconcile(SPEC)).toMatchObject({ state: 'Applied' })
+    expect(shop.privileges()).toEqual([{ memberOf: 'shop_read' }])
+  })
+})
+
+test.each([
+  ['loses the role that they act as', 'old', []],
+  ['keeps a mere membership', undefined, [{ memberOf: 'old' }]],
+])('while the preparation of read hangs, a team member %s', async (_, role, privileges) => {
+  const shop = createShop()
+  const identity = { team: 'analysts', person: 'jane' }
+  const jane = shop.server.users.get('jane') as FoundUser
+  shop.server.users.set('jane', { ...jane, marker: { owner: OWNER, ...jane.marker, identity, role } })
+  shop.hang()
+  const options = { ...STOP_WAITING, entries: [{ access: 'read' }] } as const
+  expect(await shop.reconcile({ access: 'read', identity }, options)).toMatchObject({ state: 'Pending' })
   expect(shop.privileges()).toEqual(privileges)
 })
 
