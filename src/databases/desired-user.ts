@@ -104,6 +104,8 @@ export interface LevelPrivileges extends Pick<PrivilegeSpec, 'role' | 'memberOf'
    * already has both such a role and the level role keeps them.
    */
   readonly withheldRoles?: readonly string[]
+  /** PostgreSQL: the roles of all access levels that have one, lowest first. */
+  readonly levelRoles?: readonly string[]
 }
 
 /** MySQL and MariaDB: how to decide whether a new user rejects plaintext connections. */

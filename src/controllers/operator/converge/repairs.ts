@@ -6,10 +6,10 @@
 import { isDeepStrictEqual } from 'node:util'
 import type { ReconcileOptions } from '../../../databases/database.ts'
 import { type DesiredUser, isRevoked, versionOf } from '../../../databases/desired-user.ts'
-import { Rejection } from '../../../databases/errors.ts'
 import type { FoundUser } from '../../../databases/found-user.ts'
 import type { Drift } from '../../../k8s/crds/account-set.ts'
 import type { Plan, UserStep } from './plan-types.ts'
+import { coalesce } from './together.ts'
 
 /** A plan, together with the state from which it was made. */
 export interface Planned {
@@ -83,15 +83,12 @@ export function trackRepairs({ observer, generation }: Pick<ReconcileOptions, 'o
   return {
     hasExisted,
 
-    /**
-     * Rejects if the plan is a repair for an outdated spec. If this operator's watch is behind, another operator's work
-     * for a newer spec looks like drift. A revoked user is never checked.
-     */
-    async requireCurrentSpec(planned: Planned): Promise<void> {
-      if (observer === undefined || isRevoked(planned.desired) || findDrift(planned) === undefined) return
-      if (!(await observer.isSpecCurrent()))
-        throw new Rejection('Pending', 'The AccountSet has just changed.')
-    },
+    isRepair: (planned: Planned): boolean => findDrift(planned) !== undefined,
+
+    /** See `Observer`. The users that ask at the same time share one call. */
+    isSpecCurrent: coalesce<void, boolean | undefined>(async () =>
+      observer ? observer.isSpecCurrent() : true,
+    ),
 
     /**
      * Reports a repair if the step is one. Call it after each successful step. A plan is reported only once, at its first

@@ -11,6 +11,7 @@ import type { FoundUser } from '../../../databases/found-user.ts'
 import { reread, type Sweep } from './context.ts'
 import { changeDespiteSessions } from './lock.ts'
 import { ABANDONED_SECONDS, type Mutex, withMutex } from './mutex.ts'
+import { checkSpec, type StepCheck } from './outdated-spec.ts'
 import { plan } from './plan.ts'
 import type { Plan, UserStep } from './plan-types.ts'
 import type { Planned } from './repairs.ts'
@@ -35,7 +36,7 @@ export interface SweptUser {
  * changes meanwhile.
  */
 const MAX_ROUNDS = 10
-/** The timeout for rereading the Secret. It expires well before another operator would consider the mutex abandoned. */
+/** The timeout for a read from Kubernetes. It expires well before another operator would consider the mutex abandoned. */
 const REREAD_MS = (ABANDONED_SECONDS - 5) * 1000
 
 interface Latest {
@@ -114,13 +115,13 @@ async function runRounds(sweep: Sweep, latest: Latest, mutex: Mutex): Promise<Sw
       return { ...latest, plan: next, rejection: privilegesRejection }
     }
 
-    await sweep.repairs.requireCurrentSpec(planned)
+    const checkStep = await checkSpec(sweep.repairs, planned, REREAD_MS)
 
     try {
       if (next.isForPrivileges && ++privilegesRounds > 2)
         throw new Rejection('Failed', PRIVILEGES_DO_NOT_STAY)
       hasFinishedRevoke = isRevoked(latest.desired) && next.steps.at(-1)?.do === 'finishRevoke'
-      await runSteps(sweep, mutex, planned)
+      await runSteps(sweep, mutex, planned, checkStep)
     } catch (error) {
       if (!(next.isForPrivileges && error instanceof Rejection)) throw error
       // Later rounds plan without the privileges, so that a new password can still be set. The result has the rejection.
@@ -156,8 +157,9 @@ async function hasSessionsToTerminate(sweep: Sweep, username: string): Promise<b
 const PRIVILEGES_DO_NOT_STAY =
   "The server accepted the change to the user's privileges, but does not show it. Check the spelling and the length of each name."
 
-async function runSteps(sweep: Sweep, mutex: Mutex, planned: Planned): Promise<void> {
+async function runSteps(sweep: Sweep, mutex: Mutex, planned: Planned, checkStep: StepCheck): Promise<void> {
   for (const step of planned.plan.steps) {
+    await checkStep(step)
     await runStep(sweep, mutex, planned.desired.username, step)
     sweep.justLocked.delete(planned.desired.username)
     sweep.repairs.recordWrite(planned, step)

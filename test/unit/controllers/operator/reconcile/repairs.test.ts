@@ -1,5 +1,5 @@
 /** Which writes count as repairs, and how they are reported. The real planner works on a server in memory. */
-import { describe, expect, test } from 'vitest'
+import { describe, expect, test, vi } from 'vitest'
 import { Rejection } from '../../../../../src/databases/errors.ts'
 import type { FoundUser } from '../../../../../src/databases/found-user.ts'
 import { RESYNC_MS } from '../../../../support/in-memory/operator-world.ts'
@@ -94,6 +94,55 @@ describe('ordinary work is not a repair', () => {
     world.db.isDown = false
     await resync(world)
     expect([world.db.users.has('bob'), repairsIn(world)]).toEqual([true, []])
+  })
+})
+
+describe('rereading the AccountSet', () => {
+  const rolesOfBob = ({ db }: TeamPlace) =>
+    db.users.get('bob')?.privileges.flatMap((each) => ('memberOf' in each ? each.memberOf : []))
+  const countReads = (calls: readonly string[]) => calls.filter((call) => call === 'get set').length
+
+  test.each<[string, number, (world: TeamPlace) => unknown]>([
+    ['a new password', 0, (world) => world.mint('bob', {}, VERIFIER.replace('AAAA', 'BBBB'))],
+    ['a revocation', 0, (world) => world.revoke('bob')],
+    ['a removed role', 0, (world) => world.edit({ accounts: [{ name: 'bob' }] })],
+    ['an added role', 1, (world) => world.edit({ accounts: [{ ...BOB, memberOf: ['readers', 'writers'] }] })],
+    ['ten new members', 1, (world) => world.crowd(10)],
+  ])('%s takes %i reads', async (_, count, act) => {
+    const world = await withBob()
+    act(world)
+    expect(countReads(await world.reconcile())).toBe(count)
+    expect(world.ready().reason).toBe('Applied')
+  })
+
+  test.each([
+    ['withholds an added role', ['readers', 'writers'], ['readers'], 'UserPending'],
+    ['does not leave a user without its replacement role', ['writers'], ['writers'], 'Applied'],
+  ])('a failure %s', async (_, memberOf, roles, reason) => {
+    const world = await withBob()
+    world.edit({ accounts: [{ ...BOB, memberOf }] })
+    world.hooks.beforeCall = (call) => {
+      if (call === 'get set') throw new Error('no answer')
+    }
+    await world.reconcile()
+    expect([rolesOfBob(world), world.ready().reason]).toEqual([roles, reason])
+  })
+
+  test('a removal does not wait for the answer, and the retry applies the current spec', async () => {
+    const world = await withBob()
+    world.edit({ accounts: [{ ...BOB, memberOf: ['writers'] }] })
+    const stale = world.watched()
+    world.edit({ accounts: [BOB] })
+    const { cluster } = world.services
+    const { getSet } = cluster
+    vi.spyOn(cluster, 'getSet').mockImplementationOnce(async (name) => {
+      await vi.waitUntil(() => rolesOfBob(world)?.length === 0)
+      return getSet(name)
+    })
+    await world.reconcile(stale)
+    expect(rolesOfBob(world)).toEqual([])
+    await world.reconcile(stale)
+    expect(rolesOfBob(world)).toEqual(['readers'])
   })
 })
 
