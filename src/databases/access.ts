@@ -84,6 +84,10 @@ export interface FoundAccess {
   readonly hasSeenDatabase: boolean
   /** Changes when a database is dropped or created, if the access levels depend on that. */
   readonly databaseId?: string | undefined
+  /** PostgreSQL: those of the databases that do not exist. On MySQL and MariaDB, the survey finds them. */
+  readonly missingDatabases?: readonly string[] | undefined
+  /** Tells an administrator how to create missing databases. The text starts with "run" and ends with SQL. */
+  readonly adviseCreation?: (databases: readonly string[]) => string
   readonly levels: Readonly<Record<Access, FoundLevel>>
 }
 

@@ -42,6 +42,8 @@ export interface ScheduledJobs {
  */
 export interface Survey {
   readonly databaseState?: Converged['databaseState']
+  /** MySQL and MariaDB: those of the application's databases that are known not to exist. */
+  readonly missingDatabases?: readonly string[]
   readonly usersWithGrant?: Converged['usersWithGrant']
   /** The number of replicas and other cluster nodes that the server knows of, and on which clients can have sessions. */
   readonly otherServers: number

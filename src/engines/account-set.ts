@@ -1,6 +1,7 @@
 /** The AccountSet operator. It reports on each user in the AccountSet status. */
 import type { Failure } from '../core/failure.ts'
 import { textAt } from '../core/json.ts'
+import { ONLY_LACKS_DATABASE } from '../core/missing-database.ts'
 import { adviseOnPooler } from '../core/pooler.ts'
 import { NAMED, oncePerList, oncePerObject, read, type Shaped } from '../core/shape.ts'
 import { ENDED_BY_DELETION, STALE_PASSWORD } from '../core/stale-password.ts'
@@ -71,7 +72,10 @@ const readAccountSet = oncePerObject((object) => {
     ...spec.teams.map(({ name }) => ({ credential: `${metadata.name}.${name}` })),
   ]
   const ready = status.conditions.find(({ type }) => type === 'Ready')
-  const isOutage = ready?.status === 'False' && !NOT_AN_OUTAGE.includes(ready.reason)
+  const isOutage =
+    ready?.status === 'False' &&
+    !NOT_AN_OUTAGE.includes(ready.reason) &&
+    !ready.message.includes(ONLY_LACKS_DATABASE)
   return {
     ...spec.server,
     listedSecrets: new Set(listed.map(({ credential }) => `${credential}.account`)),

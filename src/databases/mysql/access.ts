@@ -38,6 +38,9 @@ async function hasSeen(server: Server, databases: readonly string[]): Promise<bo
   return (await withMarkerTable(server, read)).length === databases.length
 }
 
+const adviseCreation = (databases: readonly string[]): string =>
+  `run as an administrator: ${databases.map((name) => `CREATE DATABASE ${identifier(name)};`).join(' ')}`
+
 export function accessCalls(
   server: Server,
   onSecondConnection: (signal: AbortSignal, work: (second: Server) => Promise<void>) => Promise<void>,
@@ -47,7 +50,7 @@ export function accessCalls(
     async findAccess(desiredAccess) {
       const hasSeenDatabase =
         desiredAccess.createsDatabase && (await hasSeen(server, databasesOf(desiredAccess)))
-      return { levels: toLevels(desiredAccess), hasSeenDatabase }
+      return { levels: toLevels(desiredAccess), hasSeenDatabase, adviseCreation }
     },
     // This runs only with `createDatabase`, because the access levels need no preparation here.
     async prepare(desiredAccess, signal) {

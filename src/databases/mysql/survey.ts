@@ -76,18 +76,20 @@ export function createSurvey(server: Server, connectAgain: Connect): Connection[
   }
 
   return async (database, usernames, definerRequest, comparisons) => {
-    const [rows, databaseState, ofAdditional, otherNodes, definers] = await settleAll([
+    const [rows, databaseState, missingAdditional, otherNodes, definers] = await settleAll([
       readRows(listGrantees(comparisons)),
       database === undefined ? undefined : findDatabaseState(server, database),
-      warnOfAdditionalDatabases(server),
+      findMissingAdditional(server),
       countOtherNodes(server, connectAgain),
       definerRequest && database !== undefined ? findDefiners(server, database, definerRequest) : [],
     ])
     const grants = readGrants(rows)
     const row = rows[0] as Row
+    const missingMain = database !== undefined && databaseState === 'missing' ? [database] : []
     const survey = {
       databaseState,
-      warnings: [...(await warnOfServer(server, row)), ...ofAdditional],
+      missingDatabases: [...missingMain, ...missingAdditional],
+      warnings: [...(await warnOfServer(server, row)), ...missingAdditional.map(warnOfAdditionalDatabase)],
       otherServers: row.replicas + otherNodes,
       definers,
       differences: comparisons.flatMap((comparison) => findDifferences(server, grants, comparison)),
@@ -111,16 +113,14 @@ async function warnOfServer(server: Server, row: Row): Promise<readonly string[]
   return warnings
 }
 
-async function warnOfAdditionalDatabases(server: Server): Promise<readonly string[]> {
+async function findMissingAdditional(server: Server): Promise<readonly string[]> {
   const { additionalDatabases = [] } = server.endpoint
   const states = await settleAll(additionalDatabases.map((name) => findDatabaseState(server, name)))
-  return additionalDatabases
-    .filter((_, index) => states[index] === 'missing')
-    .map(
-      (name) =>
-        `The database ${JSON.stringify(name)} does not exist. Create it, or correct server.additionalDatabases.`,
-    )
+  return additionalDatabases.filter((_, index) => states[index] === 'missing')
 }
+
+const warnOfAdditionalDatabase = (name: string): string =>
+  `The database ${JSON.stringify(name)} does not exist. Create it, or correct server.additionalDatabases.`
 
 const warnOfAnonymousUsers = (hosts: readonly string[]): string =>
   `The server has an anonymous user, which keeps this user out from the host ${hosts.join(' and ')}. A tunnel comes from localhost. Run as an administrator: DROP USER ${hosts.map((host) => `''@${host}`).join(', ')};`

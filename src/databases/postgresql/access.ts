@@ -16,7 +16,7 @@ import { Rejection } from '../errors.ts'
 import { MAX_NAME_BYTES } from '../level-role-names.ts'
 import type { AdminUser } from './admin-user.ts'
 import { type Client, identifier, type Query } from './client.ts'
-import { closePublicSchema, createDatabase, joinOwnRole } from './create-database.ts'
+import { adviseCreation, closePublicSchema, createDatabase, joinOwnRole } from './create-database.ts'
 import { type DatabaseContext, isMainDatabase, LEVELS, type Level } from './database-context.ts'
 import type { Group } from './findings.ts'
 import { type Catalog, readCatalog, runInTransaction, toEnsureRole, toFoundAccess } from './level-roles.ts'
@@ -42,7 +42,10 @@ export function accessCalls(
         readCatalog(query, database),
         ...additionalDatabases.map((name) => readCatalog(query, name)),
       ])
-      return toFoundAccess(main, additional)
+      return {
+        ...toFoundAccess(main, additional),
+        adviseCreation: (names) => adviseCreation(adminUser, main, names),
+      }
     },
     prepare: (desiredAccess, signal, onRepair) =>
       prepare({

@@ -9,7 +9,7 @@ import { roleNameOf } from '../level-role-names.ts'
 import type { AdminUser } from './admin-user.ts'
 import { identifier, type Query } from './client.ts'
 import { type Catalog, readCatalog, runInTransaction, toEnsureRole } from './level-roles.ts'
-import { printSql } from './printed-sql.ts'
+import { printSql, toPrintable } from './printed-sql.ts'
 import { admitPublicOwner } from './public-schema.ts'
 import { type Actor, adviseSet, findActors, runAs, toJoin } from './set-role.ts'
 
@@ -77,6 +77,27 @@ async function toOpen(
     `GRANT CONNECT ON DATABASE ${database} TO ${identifier(adminUser.name)}`,
     `ALTER DATABASE ${database} ALLOW_CONNECTIONS true`,
   ])
+}
+
+/**
+ * Advises the SQL that creates databases as the operator would have. They belong to the role that `owner` acts as, or else
+ * to DATABASE_owner. Without either role, the operator has only found them, and their users may rely on PUBLIC's privileges.
+ */
+export function adviseCreation(adminUser: AdminUser, { roles }: Catalog, names: readonly string[]): string {
+  const chosen = roles.markerRole.marker?.ownerRole ?? roles.owner.name
+  const hasOwner = chosen !== roles.owner.name || roles.owner.marker !== undefined
+  const quote = (name: string) => toPrintable(identifier(name))
+  const [owner, databases] = [quote(chosen), names.map(quote)]
+  const statements = hasOwner
+    ? [
+        ...databases.map((database) => `CREATE DATABASE ${database} OWNER ${owner} TEMPLATE template0`),
+        `SET ROLE ${owner}`,
+        `REVOKE ALL ON DATABASE ${databases.join(', ')} FROM PUBLIC`,
+        `GRANT CONNECT ON DATABASE ${databases.join(', ')} TO ${quote(adminUser.name)}`,
+        'RESET ROLE',
+      ]
+    : databases.map((database) => `CREATE DATABASE ${database}`)
+  return `run in psql, as a superuser or as an admin user with CREATEDB: ${printSql(statements)}`
 }
 
 const IS_PUBLIC_OPEN = `

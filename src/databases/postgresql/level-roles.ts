@@ -91,26 +91,27 @@ const describeForeign = (role: string): string =>
  * Derives the state of each access level from the catalog. `additional` has the catalog of each additional database, read
  * under that database's own name.
  */
-export function toFoundAccess(
-  { database, roles }: Catalog,
-  additional: readonly Catalog[] = [],
-): FoundAccess {
+export function toFoundAccess(main: Catalog, additional: readonly Catalog[] = []): FoundAccess {
+  const { database, roles } = main
+  const { ownerRole, creation } = roles.markerRole.marker ?? {}
+  const levelRoles = [roles.read.name, roles.write.name, ...(ownerRole ? [ownerRole] : [])]
   function toLevel({ name, marker, rejection, hasDefaults }: LevelRole): FoundLevel {
     if (marker === undefined) return { isReady: false, lacksDatabase: database === null, rejection }
     // `grants` records the progress of the first grants. A role of 0.4.0 lacks it, and is ready if it has default
     // privileges.
     const hasPrivileges = marker.grants === undefined ? hasDefaults : marker.grants === 'done'
     // Nothing can be granted in a database that is gone. The survey warns of that.
-    return { privileges: { memberOf: [name], settingsOf: name }, isReady: hasPrivileges || database === null }
+    const isReady = hasPrivileges || database === null
+    return { privileges: { memberOf: [name], settingsOf: name, levelRoles }, isReady }
   }
-  const { ownerRole, creation } = roles.markerRole.marker ?? {}
   const owner: FoundLevel = ownerRole
-    ? { privileges: { role: ownerRole }, isReady: true }
+    ? { privileges: { role: ownerRole, levelRoles }, isReady: true }
     : { isReady: false, rejection: roles.markerRole.rejection }
   return {
     hasSeenDatabase:
       creation === 'seen' && additional.every((each) => each.roles.markerRole.marker?.creation === 'seen'),
     databaseId: [database, ...additional.map((each) => each.database)].map((each) => each?.id).join(),
+    missingDatabases: [main, ...additional].flatMap((each) => (each.database ? [] : each.databaseName)),
     levels: { read: toLevel(roles.read), write: toLevel(roles.write), owner },
   }
 }

@@ -2,13 +2,16 @@
 import { describe, expect, test } from 'vitest'
 import { RECHECK_INTERVAL_MS } from '../../../src/controllers/operator/converge/preparation.ts'
 import type { Endpoint } from '../../../src/databases/endpoint.ts'
-import { isAlive } from '../../support/databases/logins.ts'
+import { admits, isAlive } from '../../support/databases/logins.ts'
+import { newPassword } from '../../support/databases/server.ts'
 import { eventually } from '../../support/eventually.ts'
 import { addLevels, allowedOf, createShop, may, type Shop, startListener, superuserOf } from './access-kit.ts'
 import { testMysqlAccess } from './access-mysql.ts'
 import { testPostgresqlAccess } from './access-postgresql.ts'
 import { testExistingDatabases } from './existing-databases.ts'
 import { type Kit, NO_RESULTS, OWNER, sqlIn } from './kit.ts'
+import { paste } from './printed-sql.ts'
+import { createSet } from './whole-reconciliation.ts'
 
 export function testAccess(kit: Kit, isImitation: boolean): void {
   describe('access and createDatabase', () => {
@@ -174,6 +177,10 @@ function testWrites(kit: Kit): void {
   })
 }
 
+/** Runs the SQL that creates a dropped database. */
+const runCreation = (kit: Kit, message: string | undefined) =>
+  kit.isPostgresql ? paste(kit, 'postgres', message) : kit.asAdmin(sqlIn(message, 'CREATE DATABASE'))
+
 function testCreation(kit: Kit): void {
   test.each(['created', 'found'])(
     'a database that the operator has %s is never created again',
@@ -189,6 +196,65 @@ function testCreation(kit: Kit): void {
       const [result] = await shop.apply(shop.open())
       expect(result?.warnings).toEqual([expect.stringContaining('never creates it again')])
       expect(await shop.exists()).toBe(false)
+
+      await runCreation(kit, (await shop.reconcile()).lacksDatabase)
+      expect([await shop.exists(), (await shop.reconcile()).lacksDatabase]).toEqual([true, undefined])
+    },
+  )
+
+  test.each(['database', 'additional database'])(
+    'an environment that returns without its %s is NotPrepared, and the printed SQL makes it work',
+    async (which) => {
+      const database = `it's "${which}\``
+      const main = which === 'database' ? database : 'returning'
+      // A least-privilege admin user of MySQL or MariaDB has a grant on only one of the databases.
+      const ofAdditional =
+        main === database ? {} : { ...(await superuserOf(kit)), additionalDatabases: [database] }
+      const shop = await createShop(kit, { database: main, createDatabase: true, ...ofAdditional })
+      const deploy = async (name?: string) => {
+        const set = await createSet(kit, {
+          ...(name && { name }),
+          isEmpty: true,
+          copy: { clusterId: 'blue' },
+          open: () => shop.open(),
+        })
+        set.edit({ accounts: [{ name: 'app', username: set.username, access: 'owner' }] })
+        set.setTeam({ access: 'read' })
+        await set.reconcile()
+        return set
+      }
+      const first = await deploy()
+      await first.settle()
+      await kit.asAdmin(
+        kit.isPostgresql
+          ? `DROP DATABASE "${database.replaceAll('"', '""')}" (FORCE)`
+          : `DROP DATABASE \`${database.replaceAll('`', '``')}\``,
+      )
+
+      const set = await deploy(first.name)
+      const [app, jane] = [newPassword(), newPassword()]
+      const member = set.member('jane')
+      const logsIn = () => admits(kit.server(), set.username, app)
+      set.storeMint('app', {}, await kit.verifierOf(app))
+      await set.reconcile()
+      expect([set.user('app').state, await logsIn()]).toEqual(['Applied', true])
+      set.storeRevoke('app')
+      await set.reconcile()
+      expect([set.user('app').state, await logsIn()]).toEqual(['Applied', false])
+      expect(set.ready()).toMatchObject({ status: 'False', reason: 'NotPrepared' })
+
+      await runCreation(kit, set.ready().message)
+      await set.settle()
+      member.mint(await kit.verifierOf(jane))
+      const { password } = await set.mint()
+      expect(set.ready()).toMatchObject({ status: 'True' })
+      await (await kit.connect(set.username, password, { database })).query('CREATE TABLE orders (a INT)')
+      const reader = await kit.connect(member.username, jane, { database })
+      expect(await allowedOf(reader, ['SELECT * FROM orders', 'DELETE FROM orders'])).toEqual([
+        'SELECT * FROM orders',
+      ])
+      const stranger = kit.account()
+      await expect(stranger.connect(await stranger.live(), { database })).rejects.toThrow('denied')
     },
   )
 

@@ -1,6 +1,7 @@
 /** What a Credential says about an account that the operator serves. */
 import { describe, expect, test } from 'vitest'
 import { ACCOUNT_SET_LABEL } from '../../../src/core/labels.ts'
+import { ONLY_LACKS_DATABASE } from '../../../src/core/missing-database.ts'
 import { completeView, readCredential, type StoredCredential } from '../../../src/credentials/view/view.ts'
 import type { Stored } from '../../../src/engines/engine.ts'
 import { judge } from '../../../src/engines/index.ts'
@@ -188,8 +189,8 @@ test('a Credential shows the code that would block its revocation, also in the m
   })
 })
 
-const notReady = (reason: string) => ({
-  conditions: [{ type: 'Ready', status: 'False', reason, message: 'its words' }],
+const notReady = (reason: string, message = 'its words') => ({
+  conditions: [{ type: 'Ready', status: 'False', reason, message }],
 })
 const ofTeam = (team: object, more: object = {}) => [
   {
@@ -207,6 +208,7 @@ test.for<[string, readonly Anything[], RegExp | undefined, string?]>([
   ['an outage after the change was applied', reporting({}, notReady('Unreachable')), undefined],
   ['a missing AccountSet', [], /^AccountSet db\/orders does not exist .* nothing will apply/],
   ['an outage', reporting({ secretVersion: '6' }, notReady('Unreachable')), /cannot apply changes now: its words/],
+  ['a dropped database', reporting({ secretVersion: '6' }, notReady('NotPrepared', `${ONLY_LACKS_DATABASE} Run this.`)), undefined],
   ['a user that is not in the status', reporting({ credential: 'other' }), /does not report on the user "web"/],
   ['a user that has failed', reporting(FAILED), /failure for the user "web": a superuser/],
   ['a replica that the operator cannot reach', reporting({ secretVersion: '6' }, UNREACHABLE), /cannot reach a replica/],

@@ -34,6 +34,8 @@ interface AccessState {
   readonly hasLevelRoles?: boolean
   readonly report?: Report | undefined
   readonly problem?: Problem | undefined
+  /** After the sweep: the message about databases that `createDatabase` has seen, and that are gone. */
+  readonly dropped?: string | undefined
 }
 
 export interface SweptWithAccess extends Swept {
@@ -61,7 +63,8 @@ export async function sweepWithAccess(
       teams: desired.teams.map((team) => resolveAccess(accessState, team)),
     }
   })
-  const accessState = await readState()
+  const before = await readState()
+  const accessState = { ...before, dropped: describeDropped(before, swept) }
 
   const users = withLatestPasswords(desired.users, swept)
   const findUser = indexByUser(users)
@@ -71,7 +74,7 @@ export async function sweepWithAccess(
     results: swept.results.map((result) => toUserResult(accessState, findUser(result), result)),
     teams: swept.teams && toTeamResults(accessState, desired.teams, swept.teams),
     task: accessState.found && { server: input.primary, desiredAccess, found: accessState.found },
-    lacksDatabase: findDatabaseProblem(accessState)?.message,
+    lacksDatabase: findDatabaseProblem(accessState)?.message ?? accessState.dropped,
     usersAwaitingDatabase: swept.databaseState && listApplied(swept),
   }
 }
@@ -262,6 +265,16 @@ function findDatabaseProblem({ desiredAccess, found, report, problem }: AccessSt
   return problem ?? report?.problem ?? preparing(desiredAccess)
 }
 
+/** A restored AccountSet looks like a new one, so only an administrator can tell whether an empty database is right. */
+function describeDropped({ desiredAccess, found }: AccessState, swept: Swept): string | undefined {
+  const names = [...new Set(found?.missingDatabases ?? swept.missingDatabases)]
+  if (!desiredAccess.createsDatabase || !found?.hasSeenDatabase || names.length === 0) return undefined
+  const what = `The server no longer has ${names.map((name) => JSON.stringify(name)).join(' and ')}.`
+  const why =
+    'The operator never creates a database twice, because applications would start without their data.'
+  return `${what} ${why} Restore it, or correct spec.server. Only if you want a new, empty database, ${found.adviseCreation?.(names)}`
+}
+
 /** Why the accounts with this access level are `Pending` or `Failed`, or undefined if the level is usable. */
 function findLevelProblem(accessState: AccessState, access: Access): Problem | undefined {
   const level = accessState.found?.levels[access]
@@ -275,7 +288,9 @@ function findLevelProblem(accessState: AccessState, access: Access): Problem | u
       : undefined
   // The database has no role yet whose tables could be granted to the access level.
   const hasNothingToGet = level.privileges !== undefined && report?.levels[access] !== undefined
-  return hasNothingToGet ? undefined : (report?.problem ?? preparing(accessState.desiredAccess))
+  if (hasNothingToGet) return undefined
+  if (accessState.dropped) return { state: 'Pending', message: accessState.dropped }
+  return report?.problem ?? preparing(accessState.desiredAccess)
 }
 
 /** Whether the AccountSet has gained an owner or a database since the last preparation. */

@@ -1,4 +1,5 @@
 /** Decides which problem the status reports for an AccountSet as a whole. */
+import { ONLY_LACKS_DATABASE } from '../../../core/missing-database.ts'
 import { describeError, isConflict } from '../../../k8s/client/call-error.ts'
 import type { AccountSet } from '../../../k8s/crds/account-set.ts'
 import type { Observed } from './observe.ts'
@@ -28,7 +29,8 @@ export function findProblem(
   // A row that is not applied explains the condition Ready by itself. It is more urgent than the problems below, such as
   // a future revocation that would fail (`cannotRevoke`), or a CA that cannot be published to clients.
   if (rows.some(({ state }) => state !== 'Applied')) return undefined
-  const unprepared = answer.cannotRevoke ?? answer.lacksDatabase ?? answer.poolerAuth?.message
+  const ofDatabase = answer.lacksDatabase && `${ONLY_LACKS_DATABASE} ${answer.lacksDatabase}`
+  const unprepared = answer.cannotRevoke ?? ofDatabase ?? answer.poolerAuth?.message
   if (unprepared) return { reason: 'NotPrepared', message: unprepared }
   const caProblem = server.clientCa?.problem ?? server.tunnelEnd?.ca.problem
   return caProblem ? { reason: 'AdminSecretUnusable', message: caProblem } : undefined

@@ -198,7 +198,11 @@ test('the database connection is notified of each change of the AccountSet, whic
   const { metadata } = world.edit({})
   await wait()
   expect(world.server.options?.generation).toBe(metadata.generation)
-  expect(world.ready()).toMatchObject({ status: 'False', reason: 'NotPrepared', message: 'Run this.' })
+  expect(world.ready()).toMatchObject({
+    status: 'False',
+    reason: 'NotPrepared',
+    message: expect.stringMatching(/still applied\. Run this\.$/),
+  })
 })
 
 test('sessions are counted every two seconds at first, and later less often', async () => {
