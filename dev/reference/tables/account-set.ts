@@ -5,7 +5,7 @@ type Reason = 'Applied' | 'UserPending' | 'UserFailed' | 'AddressPending' | Prob
 
 export const ACCOUNT_SET_REASONS: Readonly<Record<Reason, string>> = {
   Applied:
-    'Every user and every team is `Applied`. Only this reason makes the AccountSet ready. Individual team members are not considered.',
+    'Every user and every team is `Applied`. Only this reason makes the AccountSet ready. The message names a team member whose password or revocation is not applied.',
   UserPending:
     'A user or a team is not applied yet, and the operator will try again. A removed team counts until its last member is locked.',
   UserFailed:
@@ -21,7 +21,7 @@ export const ACCOUNT_SET_REASONS: Readonly<Record<Reason, string>> = {
     'The server rejected the admin credentials. The message gives the cause, such as a wrong password, `pg_hba.conf` or a missing database. While nothing is pending, the operator retries a wrong password after up to ten minutes, or when the admin Secret changes.',
   ReadOnly: 'The server is read-only, and may be a replica. The message identifies the setting.',
   NotPrepared:
-    'The admin user [lacks a privilege](../databases/admin-user.md#troubleshooting-missing-privileges), even one that is required only for a future revocation, the server is too old, or the database does not exist yet, either on a new server or with `createDatabase`. The message explains the fix.',
+    'The admin user [lacks a privilege](../databases/admin-user.md#troubleshooting-missing-privileges), even one that is required only for a future revocation, the server is too old, or a database is missing, either on a new server or with `createDatabase`. The message explains the fix.',
   OtherCluster:
     '[Another cluster holds the users](../operations/moving-to-another-cluster.md), so this one applies, revokes and expires nothing. The message has the command that takes them over.',
   CallFailed: 'A call to the Kubernetes API has failed, such as the write of an account Secret.',

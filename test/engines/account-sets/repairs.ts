@@ -2,7 +2,7 @@
 import { describe, expect, test } from 'vitest'
 import { isAlive } from '../../support/databases/logins.ts'
 import { newPassword } from '../../support/databases/server.ts'
-import { superuserOf } from './access-kit.ts'
+import { allowedOf, createShop, superuserOf } from './access-kit.ts'
 import { type Kit, OWNER, poolWith } from './kit.ts'
 import { createSet, outsideChanges, printedSql } from './whole-reconciliation.ts'
 
@@ -10,6 +10,7 @@ export function testRepairs(kit: Kit): void {
   describe('repairs', () => {
     testReports(kit)
     testRenames(kit)
+    testOutdatedSpec(kit)
     if (kit.isPostgresql) testHiddenVerifiers(kit)
     else testDualPasswords(kit)
   })
@@ -103,6 +104,7 @@ function testReports(kit: Kit): void {
     const rows = [set.user('app'), set.team()?.unapplied?.[0]]
     expect(rows).toMatchObject([{ state: 'Failed' }, { state: 'Failed' }])
     expect([await credentials.works(), await jane.works()]).toEqual([true, true])
+    expect(set.ready().message).toContain(`${jane.credential} has failed`)
     for (const row of rows) await asAdmin(printedSql(row.message))
     expect([await credentials.works(), await jane.works()]).toEqual([false, false])
   })
@@ -188,6 +190,57 @@ function testRenames(kit: Kit): void {
     expect(answer).toMatchObject({
       openUsers: expect.arrayContaining([expect.objectContaining({ username: 'renamed_late_new' })]),
     })
+  })
+}
+
+function testOutdatedSpec(kit: Kit): void {
+  const TRIES = ['SELECT * FROM orders', 'DELETE FROM orders']
+
+  /** An account and a team member, who have this access level. */
+  async function createSetWith(first: 'read' | 'write') {
+    const shop = await createShop(kit, { createDatabase: true })
+    const owner = await shop.add({ access: 'owner' })
+    await shop.apply()
+    await (await shop.enter(owner)).query('CREATE TABLE orders (total INT)')
+    const set = await createSet(kit, { isEmpty: true, open: () => shop.open() })
+    function setAccess(access: typeof first): void {
+      set.edit({
+        accounts: [{ name: 'app', username: set.username, access }],
+        teams: [{ name: 'analysts', maxTTL: '8h', access }],
+      })
+    }
+    setAccess(first)
+    await set.settle()
+    const [app, jane] = [await set.mint(), await set.mintPerson('jane')]
+    const enter = (username: string, password: string) =>
+      kit.connect(username, password, { database: shop.name })
+    const listAllowed = async () => [
+      await allowedOf(await enter(set.username, app.password), TRIES),
+      await allowedOf(await enter(jane.username, jane.password), TRIES),
+    ]
+    return { set, setAccess, listAllowed }
+  }
+
+  test('an operator that is behind neither grants write nor takes read away', async () => {
+    const { set, setAccess, listAllowed } = await createSetWith('read')
+    const behind = set.startTeamProcess()
+    await behind.settle()
+    setAccess('write')
+    const outdated = set.watched()
+    await set.settle()
+    expect(await listAllowed()).toEqual([TRIES, TRIES])
+    setAccess('read')
+    await set.settle()
+
+    await behind.reconcile(outdated)
+    expect(await listAllowed()).toEqual([[TRIES[0]], [TRIES[0]]])
+  })
+
+  test('going from write to read does not reread the AccountSet', async () => {
+    const { set, setAccess, listAllowed } = await createSetWith('write')
+    setAccess('read')
+    expect(await set.reconcile()).not.toContain('get set')
+    expect(await listAllowed()).toEqual([[TRIES[0]], [TRIES[0]]])
   })
 }
 

@@ -274,16 +274,31 @@ function withSharedUsers({ reason, message }: Summary): Summary {
 function summarize(found: Found, tlsNotice: string): Summary {
   const { users = [], teams = [] } = found
   const rows = rowsOf(found)
+  const ofMembers = describeUnappliedMembers(teams)
+  const quote = (some: readonly Row[]) => [...ofMembers, quoteFirst(some, some[0]?.message)].join('. ')
   const failed = rows.filter(({ state }) => state === 'Failed')
-  if (failed.length > 0) return { reason: 'UserFailed', message: quoteFirst(failed, failed[0]?.message) }
+  if (failed.length > 0) return { reason: 'UserFailed', message: quote(failed) }
   const pending = rows.filter(({ state }) => state === 'Pending')
-  if (pending.length > 0) return { reason: 'UserPending', message: quoteFirst(pending, pending[0]?.message) }
+  if (pending.length > 0) return { reason: 'UserPending', message: quote(pending) }
 
   const andTeams = teams.length > 0 ? ` and ${countOf(teams.length, 'team')}` : ''
   const applied = `the database has ${countOf(users.length, 'user')}${andTeams} of this AccountSet`
   const warned = rows.filter(({ warnings = [] }) => warnings.length > 0)
-  const warning = warned.length > 0 ? `. Warning for ${quoteRarest(warned)}` : ''
-  return { reason: 'Applied', message: `${applied}${tlsNotice}${warning}` }
+  const warning = warned.length > 0 ? [`Warning for ${quoteRarest(warned)}`] : []
+  return { reason: 'Applied', message: [`${applied}${tlsNotice}`, ...ofMembers, ...warning].join('. ') }
+}
+
+/**
+ * Names a member whose last change is not applied, preferably a failed one. Members do not affect the condition itself. A team
+ * that is not applied explains its own members.
+ */
+function describeUnappliedMembers(teams: readonly TeamStatus[]): readonly string[] {
+  const members = teams.flatMap(({ state, unapplied = [] }) => (state === 'Applied' ? unapplied : []))
+  const first = members.find(({ state }) => state === 'Failed') ?? members[0]
+  if (first === undefined) return []
+  const who = members.length > 1 ? `${first.credential} and others` : first.credential
+  const outcome = first.state === 'Failed' ? 'has failed' : 'is pending'
+  return [`The last password or revocation of ${who} ${outcome}: see status.teams[].unapplied`]
 }
 
 /**

@@ -38,6 +38,29 @@ describe('the status', () => {
   })
 
   test.each([
+    ['Failed', 'has failed'],
+    ['Pending', 'is pending'],
+  ] as const)('names a member whose revocation is %s, until it is applied', async (state, outcome) => {
+    const { world, jane } = await withJaneAndJoe()
+    world.db.beforeCall = (call) => {
+      if (call.startsWith('change')) throw new Rejection(state, 'Not now.')
+    }
+    jane.revoke()
+    await world.reconcile()
+    const message = expect.stringContaining(`${jane.credential} ${outcome}`)
+    expect(world.ready()).toMatchObject({ status: 'True', message })
+
+    world.edit({ accounts: [{ name: 'bob' }] })
+    for (const _ of ['checks the members', 'reports them']) await world.reconcile()
+    expect(world.ready()).toMatchObject({ status: 'False', message })
+
+    world.db.beforeCall = () => undefined
+    world.clock.aheadMs += RESYNC_MS
+    await world.settle()
+    expect([jane.canLogIn(), world.ready().message.includes(jane.credential)]).toEqual([false, false])
+  })
+
+  test.each([
     [
       'the server',
       { survey: async () => ({ databaseState: 'missing' as const, otherServers: 0, warnings: [] }) },
