@@ -232,6 +232,36 @@ test("the operator's permissions are sufficient to create a team, let a member l
   ])
 })
 
+test.for([
+  ['a person', {}, 'jane', ''],
+  ['an application', { deliverTo: 'blog/blog' }, 'web', '-a'],
+] as const)(
+  "the remedy for %s with another AccountSet's username is admitted, and works",
+  async ([, fields, name, suffix]) => {
+    const blog = `${setsIn('db')}/blog-${name}`
+    const readBlog = async () => (await place.admin.get(blog)).status.conditions?.[0]
+    const changeEntry = (changes: object) =>
+      place.admin.change(blog, ({ spec }) => Object.assign(spec.accounts[0], changes))
+    await place.createSet('db', `blog-${name}`, [{ name, role: 'app', ...fields }])
+    onTestFinished(async () => void (await place.admin.remove(blog)))
+    await expect.poll(readBlog, SOON).toMatchObject({
+      reason: 'UserFailed',
+      message: expect.stringContaining(
+        'Replace the entry with one that has another name and another username',
+      ),
+    })
+
+    await expect(changeEntry({ username: `blog_${name}` })).rejects.toThrow('username cannot change')
+    await changeEntry({ name: 'own', username: `blog_${name}` })
+    await expect.poll(readBlog, SOON).toMatchObject({ reason: 'Applied' })
+    const password = await issue('mint', `blog-${name}.own${suffix}`, fields)
+    ;(await postgres.connect(`blog_${name}${suffix}`, password)).close()
+    await issue('revoke', `blog-${name}.own${suffix}`)
+    await reaches('Applied')
+    expect(await isLocked('web-b')).toBe(false)
+  },
+)
+
 test('the probes respond, and the manual lists the metrics', async () => {
   expect([(await ask('/livez')).status, (await ask('/readyz')).status]).toEqual([200, 200])
   const metrics = await (await ask('/metrics')).text()

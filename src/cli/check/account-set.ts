@@ -19,11 +19,13 @@ import { warnOfManagedAdminUser } from './managed-admin-user.ts'
 import { mayBeSame } from './namespaces.ts'
 import { failed, type Outcome } from './outcome.ts'
 import { warnOfPooler } from './pooler.ts'
+import { findSharedUsernames } from './shared-usernames.ts'
 import { warnOfTunnel } from './tunnel.ts'
 
 export function checkAccountSet(set: AccountSetManifest, input: Input): Outcome {
   if (set.problems.length > 0) return failed(set.problems)
   const { server, accounts, teams } = set.spec
+  const shared = findSharedUsernames(set, input)
   const problems = collect([
     server.adminSecret.endsWith(SECRET_SUFFIX) &&
       finding(
@@ -32,6 +34,7 @@ export function checkAccountSet(set: AccountSetManifest, input: Input): Outcome 
         "name a Login's Secret",
       ),
     ...[...set.users, ...set.teams].map((each) => findSecretManifest(each, input)),
+    ...shared.problems,
   ])
   if (problems.length > 0) return failed(problems)
 
@@ -50,6 +53,7 @@ export function checkAccountSet(set: AccountSetManifest, input: Input): Outcome 
           'set role to the owner of the tables, or use access',
         ),
       ),
+      ...shared.warnings,
       ...accounts.map(warnOfAdoptedPair),
       ...teams.map(warnOfNoPrivileges),
       ...(server.engine === 'postgresql'

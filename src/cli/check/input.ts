@@ -10,6 +10,7 @@ import { findTargets } from '../../k8s/secret-writers.ts'
 import type { Entry } from './entry.ts'
 import { ANY, SELF } from './role-statements.ts'
 import { isTemplate } from './template.ts'
+import { locateUser } from './user-location.ts'
 
 /**
  * The most results to take from a lookup that many objects can match. Without it, the messages would grow with the
@@ -65,6 +66,10 @@ export function indexInput(entries: readonly Entry[], origin: Origin) {
 
     /** The users of AccountSets, by the name of their Credential. */
     declaredUsers: indexBy(declaredUsers, ({ credential }) => [credential]),
+    /** The same users, by the key of `locateUser`. */
+    usersByLocation: indexBy(declaredUsers, (user) =>
+      [locateUser(user)?.key].filter((key) => key !== undefined),
+    ),
     /** The teams of AccountSets, by the name of their Credential. */
     declaredTeams: indexBy(declaredTeams, ({ credential }) => [credential]),
 

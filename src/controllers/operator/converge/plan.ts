@@ -181,11 +181,13 @@ function planWithdrawal(
 
 type Ineligibility = NonNullable<FoundUser['ineligibility']>
 
+/** The CRD rejects a change of an entry's username, even if the entry has no user yet. */
+const REPLACE_ENTRY = 'Replace the entry with one that has another name and another username'
+
 const NOT_ADOPTED: Readonly<Record<Ineligibility, string>> = {
-  superuser:
-    'can administer the server, and the operator never adopts such a user. Give this account another name.',
-  adminUser: 'is the admin user. Give this account another name.',
-  levelRole: 'is a role that the operator keeps for a database. Give this account another name.',
+  superuser: `can administer the server, and the operator never adopts such a user. ${REPLACE_ENTRY}.`,
+  adminUser: `is the admin user. ${REPLACE_ENTRY}.`,
+  levelRole: `is a role that the operator keeps for a database. ${REPLACE_ENTRY}.`,
   otherHost:
     "exists at another host than '%', where the operator sets no password. Drop or rename that user.",
 }
@@ -214,7 +216,7 @@ function findIdentityRejection(input: PlanInput, { marker, isLocked }: FoundUser
   const { owner, desired } = input
   if (isOwnMarker(input) || (!desired.identity && !marker?.identity)) return undefined
   const user = `The user ${JSON.stringify(desired.username)}`
-  if (!desired.identity) return `${user} belongs to one of a team's people. Give this account another name.`
+  if (!desired.identity) return `${user} belongs to one of a team's people. ${REPLACE_ENTRY}.`
   // Version 0.3.0 locked such users, and left markers without an identity.
   const hasLostIdentity = marker?.owner === owner && !marker.identity && isLocked
   if (hasLostIdentity) return undefined
@@ -227,7 +229,7 @@ function findRejection(input: PlanInput): string | undefined {
   const user = `The user ${JSON.stringify(desired.username)}`
   const nameProblem = findUsernameProblem(server.engine, desired.username)
   if (nameProblem !== undefined)
-    return `The name ${JSON.stringify(desired.username)} ${nameProblem}. Set username.`
+    return `The name ${JSON.stringify(desired.username)} ${nameProblem}. ${REPLACE_ENTRY}.`
   if (found === undefined) return undefined
 
   const identityRejection = findIdentityRejection(input, found)
@@ -242,7 +244,8 @@ function findRejection(input: PlanInput): string | undefined {
     return `${user} was adopted by the AccountSet ${marker.owner}. Remove the account here, or see docs/reference/database-users.md#user-ownership.`
   }
   if (desired.adopt && !desired.isRemoved) return undefined
-  const rename = 'Usernames are shared by the whole server, so give this account another name'
+  const ofLogin = desired.rotates ? ' and list its Credentials in the Login' : ''
+  const rename = `Usernames are shared by the whole server, and cannot be edited. ${REPLACE_ENTRY}${ofLogin}`
   if (marker)
     return `${user} belongs to the AccountSet ${marker.owner}. If this server was restored from a backup of another one, as when staging is refreshed from production, set adopt: true. Do not do that if both AccountSets use this server, because anything that connects as that user now would be locked out. ${rename}.`
   return `${user} exists, and this AccountSet did not create it. ${rename}, or ${adviseOnAdoption(desired)}`
