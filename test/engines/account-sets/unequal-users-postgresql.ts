@@ -212,12 +212,15 @@ function testExclusiveAccess(kit: Kit): void {
     const file = String(hba_file)
     const original = await readFile(file, 'utf8')
     const logsIn = (user: typeof a) => may(user, 'SELECT 1').catch(() => false)
-    async function reject(...users: readonly (typeof a)[]): Promise<void> {
-      await writeFile(file, `${users.map(({ sql }) => `host all ${sql} all reject\n`).join('')}${original}`)
+    /** The rules keep the `users` out. */
+    async function shutOut(users: readonly (typeof a)[], toRules: (user: string) => string): Promise<void> {
+      await writeFile(file, `${users.map(({ sql }) => `${toRules(sql)}\n`).join('')}${original}`)
       await kit.asAdmin('SELECT pg_reload_conf()')
       const expected = [a, b].map((user) => !users.includes(user))
       await expect.poll(() => Promise.all([a, b].map(logsIn)), { timeout: 20_000 }).toEqual(expected)
     }
+    const reject = (...users: readonly (typeof a)[]) =>
+      shutOut(users, (user) => `host all ${user} all reject`)
     onTestFinished(() => writeFile(file, original))
     await kit.forThisTest(codeOf('#login-postgresql-rules'), REVOKE_RULES)
     const operator = shop.open()
@@ -231,7 +234,18 @@ function testExclusiveAccess(kit: Kit): void {
     const warning = expect.stringContaining(`No rule in pg_hba.conf lets an application log in`)
     expect([await ofRules(), await exclusive(operator)]).toEqual([[warning, warning], NONE])
 
+    await shutOut([a, b], (user) => `local all ${user} trust\nhost all ${user} all reject`)
+    expect(await ofRules(), 'applications do not use the socket').toEqual([warning, warning])
+
     await reject()
     expect(await ofRules()).toEqual([])
+
+    const overTls = { database: shop.name, ssl: { ca: kit.server().endpoint.tls.ca } }
+    await writeFile(file, `hostssl all ${b.sql} 127.0.0.1/32 scram-sha-256 clientcert=verify-ca\n${original}`)
+    await kit.asAdmin('SELECT pg_reload_conf()')
+    await expect.poll(() => b.connect('any', overTls).catch(String)).toContain('client certificate')
+    expect(await exclusive(operator)).toEqual([expect.stringContaining('line 1 of pg_hba.conf'), undefined])
+    await writeFile(file, original)
+    await kit.asAdmin('SELECT pg_reload_conf()')
   })
 }

@@ -1,6 +1,7 @@
 /** Which rules of pg_hba.conf make two users unequal, or keep both out. */
 import { expect, test } from 'vitest'
-import { admitsNeither, compareRules, type Rule } from '../../../src/databases/postgresql/differences/hba.ts'
+import { admitsNeither, compareRules } from '../../../src/databases/postgresql/differences/hba.ts'
+import type { Rule } from '../../../src/databases/postgresql/hba.ts'
 
 const COMPARISON = {
   holder: 'a',
@@ -14,9 +15,9 @@ const COMPARISON = {
   passwordId: undefined,
 }
 
-/** TYPE DATABASES USERS ADDRESS[/NETMASK] METHOD */
+/** TYPE DATABASES USERS ADDRESS[/NETMASK] METHOD [clientcert] */
 function toRule(text: string, index: number): Rule {
-  const [type = '', databases = '', users = '', network = '', method = ''] = text.split(' ')
+  const [type = '', databases = '', users = '', network = '', method = '', option] = text.split(' ')
   const [address = '', netmask = null] = network.split('/')
   return {
     line: index + 1,
@@ -26,6 +27,7 @@ function toRule(text: string, index: number): Rule {
     address: type === 'local' ? null : address,
     netmask,
     method,
+    needsCertificate: option === 'clientcert',
   }
 }
 
@@ -37,6 +39,9 @@ test.for<[string, readonly string[], readonly number[]]>([
   ['a rejection that the other user gets anyway', ['host all a all reject'], []],
   ['a rule after a rejection for both', ['host all a,b all reject', 'host all a all md5'], []],
   ['an exception from a rejection', ['host all a all md5', 'host all a,b all reject'], [1]],
+  ['an exception from clientcert', ['hostssl all a all md5', 'hostssl all a,b all md5 clientcert'], [1]],
+  ['clientcert for each user', ['hostssl all a all md5 clientcert', 'hostssl all a,b all md5 clientcert'], []],
+  ['no GSSAPI encryption for both', ['hostssl all a all md5', 'hostnogssenc all a,b all md5'], []],
   ['another method', ['hostssl all a all md5', 'host all a,b all ldap'], [1]],
   ['a wider network for both', ['hostssl shop a 10.1.0.0/255.255.0.0 md5', 'host all a,b 10.0.0.0/255.0.0.0 md5'], []],
   ['a narrower network for both', ['host all a 10.0.0.0/255.0.0.0 md5', 'host all a,b 10.0.0.0/255.255.0.0 md5'], [1]],
@@ -54,6 +59,7 @@ test.for<[string, readonly string[], readonly number[]]>([
 test.for([
   ['host all a all reject', 'host all a,b all md5'],
   ['host all a all cert', 'host all a,b all md5'],
+  ['hostssl all a all md5 clientcert', 'host all a,b all md5'],
   ['host all a all reject', 'hostssl shop a,b 10.0.0.0/255.0.0.0 md5'],
   ['host shop a all reject', 'host all a,b 10.0.0.0/255.0.0.0 md5'],
 ])('"%s" before "%s" gives the access to the other user', (lines) => {
@@ -62,11 +68,17 @@ test.for([
   ])
 })
 
+test('a rule can give each user access that the other lacks', () => {
+  const rules = ['hostssl all a all md5 clientcert', 'host all a,b 10.0.0.0/255.0.0.0 md5'].map(toRule)
+  expect(compareRules(rules, COMPARISON).map(({ holder }) => holder)).toEqual(['a', 'b'])
+})
+
 const ADMIN = 'host all admin all md5'
+const SOCKET = ['local all a,b - trust', ADMIN]
 const LOCAL = ['local all a,b - trust', 'host all a,b 127.0.0.1/255.255.255.255 md5', ADMIN]
 
 // biome-ignore format: one row on each line
-test.for<[string, readonly string[], boolean, { adminAddress?: string; hasClientHost?: true }?]>([
+test.for<[string, readonly string[], boolean, { adminAddress?: string | null; hasClientHost?: true }?]>([
   ['only the admin user has a rule', [ADMIN], true],
   ['a rule rejects both first', ['host shop a,b all reject', 'host all a,b all md5'], true],
   ['their rule is for another database', ['host reports,replication a,b all md5'], true],
@@ -74,6 +86,10 @@ test.for<[string, readonly string[], boolean, { adminAddress?: string; hasClient
   ['only local rules match them', LOCAL, true],
   ['only local rules match them, and the operator is local', LOCAL, false, { adminAddress: '127.0.0.6' }],
   ['only local rules match them, and clients use a pooler', LOCAL, false, { hasClientHost: true }],
+  ['only the socket admits them, and the operator uses loopback', SOCKET, true, { adminAddress: '127.0.0.1' }],
+  ['only the socket admits them, and clients use a pooler', SOCKET, false, { hasClientHost: true }],
+  ['only the socket admits them, and the host is a pooler that uses it', SOCKET, false, { adminAddress: null }],
+  ['both need a client certificate with their password', ['hostssl all a,b all md5 clientcert'], false],
   ['one of them has a rule', ['host shop b all md5'], false],
   ['they are rejected only without TLS', ['hostnossl all a,b all reject', 'host all a,b all md5'], false],
   ['they are rejected in another database', ['host reports a,b all reject', 'host all a,b all md5'], false],

@@ -228,7 +228,10 @@ async function compareHba(
   for (const { username, plannedMemberOf } of users)
     read.push(await readHbaUser(query, username, plannedMemberOf))
   const [old, ...successors] = read
-  return successors.flatMap((next) => (old ? diffHba(hbaRules, [old, next], database, addresses) : []))
+  const differences: Difference[] = []
+  for (const next of successors)
+    if (old) differences.push(...(await diffHba(query, hbaRules, [old, next], database, addresses)))
+  return differences
 }
 
 const withoutRepeats = (differences: readonly Difference[]): readonly Difference[] =>

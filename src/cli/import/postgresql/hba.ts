@@ -3,21 +3,21 @@
  * source address.
  */
 
-import { BlockList, isIP } from 'node:net'
+import { isIP } from 'node:net'
 import type { Query } from '../../../databases/postgresql/client.ts'
-import { isLocal } from '../../../databases/postgresql/differences/hba.ts'
+import {
+  includes,
+  isLocal,
+  matchesUser,
+  outcomeOf,
+  type Rule,
+  selectRules,
+} from '../../../databases/postgresql/hba.ts'
+import { MAY_READ_RULES } from '../../../databases/postgresql/trust.ts'
 import type { Difference } from '../server.ts'
 
-export interface HbaRule {
-  readonly line: number
-  readonly type: string
-  readonly databases: readonly string[]
-  readonly users: readonly string[]
-  readonly address: string | null
-  readonly netmask: string | null
-  readonly method: string
-  readonly options: readonly string[] | null
-}
+/** A rule whose `users` are still as the file lists them, with groups and patterns. */
+export type HbaRule = Rule
 
 export interface HbaUser {
   readonly name: string
@@ -25,18 +25,14 @@ export interface HbaUser {
   readonly roles: readonly string[]
 }
 
-const RULES = `
-  SELECT line_number AS line, type, database AS databases, user_name AS users, address, netmask, auth_method AS method, options
-  FROM pg_hba_file_rules WHERE error IS NULL AND type <> 'local'`
+const RULES = `${selectRules('user_name')} AND type <> 'local'`
 
 /**
  * Reads the rules of pg_hba.conf for network connections. Undefined if the admin user may not read them, as usually
  * only a superuser may.
  */
 export async function readHbaRules(query: Query): Promise<readonly HbaRule[] | undefined> {
-  const mayRead =
-    "SELECT WHERE has_table_privilege('pg_hba_file_rules', 'SELECT') AND has_function_privilege('pg_hba_file_rules()', 'EXECUTE')"
-  return (await query(mayRead)).length > 0 ? query<HbaRule>(RULES) : undefined
+  return (await query(`SELECT WHERE ${MAY_READ_RULES}`)).length > 0 ? query<HbaRule>(RULES) : undefined
 }
 
 /**
@@ -62,68 +58,51 @@ export async function readHbaUser(query: Query, name: string, memberOf = name): 
   return { name, roles: [name, ...rows.map((row) => row.name)] }
 }
 
-function matchesName(pattern: string, name: string): boolean {
-  if (!pattern.startsWith('/')) return pattern === 'all' || pattern === name
+/** Returns the position of each list of users in $1 that matches the user $2, whose roles are $3. */
+const MATCHING = `
+  SELECT index FROM json_to_recordset($1::json) listing (index int, user_name text[])
+  WHERE ${matchesUser('$2::text', (group) => `${group} = ANY($3::text[])`)}`
+
+/** The rules for this user in this database. `query` need not have the permission to read pg_hba.conf. */
+async function selectFor(query: Query, all: readonly HbaRule[], user: HbaUser, database: string) {
+  const listings = JSON.stringify(all.map(({ users }, index) => ({ index, user_name: users })))
+  const rows = await query<{ index: number }>(MATCHING, [listings, user.name, user.roles])
+  const matching = new Set(rows.map(({ index }) => index))
+  return all.filter(
+    ({ databases }, index) =>
+      matching.has(index) && databases.some((each) => isDatabase(each, database, user)),
+  )
+}
+
+/** Whether an item in a rule's list of databases stands for this one. */
+function isDatabase(item: string, database: string, { name, roles }: HbaUser): boolean {
+  if (item === 'sameuser') return database === name
+  if (item === 'samerole' || item === 'samegroup') return roles.includes(database)
+  if (!item.startsWith('/')) return item === 'all' || (item === database && item !== 'replication')
   try {
-    return new RegExp(pattern.slice(1)).test(name)
+    return new RegExp(item.slice(1)).test(database)
   } catch {
     return false
   }
 }
 
-function appliesTo({ users, databases }: HbaRule, { name, roles }: HbaUser, database: string): boolean {
-  const isUser = (pattern: string) =>
-    pattern.startsWith('+') ? roles.includes(pattern.slice(1)) : matchesName(pattern, name)
-  function isDatabase(pattern: string): boolean {
-    if (pattern === 'sameuser') return database === name
-    if (pattern === 'samerole' || pattern === 'samegroup') return roles.includes(database)
-    return pattern !== 'replication' && matchesName(pattern, database)
-  }
-  return users.some(isUser) && databases.some(isDatabase)
-}
-
-const familyOf = (address: string) => (isIP(address) === 6 ? 'ipv6' : 'ipv4')
-
-const prefixLengthOf = (netmask: string): number =>
-  netmask
-    .split(/[.:]/)
-    .map((part) => Number.parseInt(part || '0', isIP(netmask) === 6 ? 16 : 10).toString(2))
-    .join('')
-    .replaceAll('0', '').length
-
-/** Whether the rule covers the client's address. Undefined if only the server can tell, as for a hostname or `samenet`. */
-function covers({ address, netmask }: HbaRule, client: string): boolean | undefined {
-  if (address === 'all') return true
-  if (address === null || netmask === null || !isIP(address)) return undefined
-  if (familyOf(address) !== familyOf(client)) return false
-  const subnet = new BlockList()
-  subnet.addSubnet(address, prefixLengthOf(netmask), familyOf(address))
-  return subnet.check(client, familyOf(client))
-}
-
-/** The authentication methods that let in an application with a password. */
-const ACCEPTS_PASSWORD = ['trust', 'password', 'md5', 'scram-sha-256']
-
 /** What happens to a connection, as a phrase. Undefined if that depends on a rule that only the server can resolve. */
-function resolve(rules: readonly HbaRule[], client: string, usesTls: boolean): string | undefined {
-  const types = ['host', 'hostnogssenc', usesTls ? 'hostssl' : 'hostnossl']
-  const rule = rules.find((each) => types.includes(each.type) && covers(each, client) !== false)
-  if (rule && covers(rule, client) === undefined) return undefined
-  if (!rule || rule.method === 'reject') return 'rejects'
-  const needsCertificate = rule.options?.some((option) => option.startsWith('clientcert='))
-  if (needsCertificate) return 'requires a client certificate for'
-  return ACCEPTS_PASSWORD.includes(rule.method) ? 'accepts' : `requires ${rule.method} authentication for`
+function resolve(rules: readonly HbaRule[], address: string, usesTls: boolean): string | undefined {
+  const netmask = isIP(address) === 6 ? Array(8).fill('ffff').join(':') : '255.255.255.255'
+  const connection = { type: usesTls ? 'hostssl' : 'hostnossl', databases: [], address, netmask }
+  const rule = rules.find((each) => includes(each, connection) !== false)
+  return rule && includes(rule, connection) === undefined ? undefined : outcomeOf(rule)
 }
 
-export function diffHba(
+export async function diffHba(
+  query: Query,
   all: readonly HbaRule[],
   [old, next]: readonly [HbaUser, HbaUser],
   database: string,
   addresses: readonly string[],
-): readonly Difference[] {
-  const [before = [], after = []] = [old, next].map((user) =>
-    all.filter((rule) => appliesTo(rule, user, database)),
-  )
+): Promise<readonly Difference[]> {
+  const before = await selectFor(query, all, old, database)
+  const after = await selectFor(query, all, next, database)
   const distinctive = all.find((rule) => before.includes(rule) !== after.includes(rule))
   if (!distinctive) return []
 

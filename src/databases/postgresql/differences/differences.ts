@@ -5,8 +5,9 @@
 import type { Comparison, Difference } from '../../comparison.ts'
 import type { AdminUser } from '../admin-user.ts'
 import type { Query, QueryIn } from '../client.ts'
+import type { Rule } from '../hba.ts'
 import { createDatabaseComparer, DATABASES, type DatabaseRow } from './databases.ts'
-import { compareRules, RULES, type Rule } from './hba.ts'
+import { compareRules, RULES } from './hba.ts'
 import { comparisonsIn } from './objects.ts'
 import { ATTRIBUTES, type AttributeRow, toAttributeDifference, toRoleDifferences } from './statements.ts'
 
