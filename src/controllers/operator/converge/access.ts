@@ -23,6 +23,8 @@ import { rolesOf } from './privileges.ts'
 import { type DesiredState, type Swept, sweepUsers } from './sweep.ts'
 
 type Problem = NonNullable<Report['problem']>
+/** A user or a team. */
+type Entry = PrivilegeSpec & Pick<DesiredUser, 'rotates'>
 
 /** The state of the database and its access levels when a sweep begins. */
 interface AccessState {
@@ -32,6 +34,8 @@ interface AccessState {
   readonly hasLevelRoles?: boolean
   readonly report?: Report | undefined
   readonly problem?: Problem | undefined
+  /** After the sweep: the message about databases that `createDatabase` has seen, and that are gone. */
+  readonly dropped?: string | undefined
 }
 
 export interface SweptWithAccess extends Swept {
@@ -59,7 +63,8 @@ export async function sweepWithAccess(
       teams: desired.teams.map((team) => resolveAccess(accessState, team)),
     }
   })
-  const accessState = await readState()
+  const before = await readState()
+  const accessState = { ...before, dropped: describeDropped(before, swept) }
 
   const users = withLatestPasswords(desired.users, swept)
   const findUser = indexByUser(users)
@@ -69,7 +74,7 @@ export async function sweepWithAccess(
     results: swept.results.map((result) => toUserResult(accessState, findUser(result), result)),
     teams: swept.teams && toTeamResults(accessState, desired.teams, swept.teams),
     task: accessState.found && { server: input.primary, desiredAccess, found: accessState.found },
-    lacksDatabase: findDatabaseProblem(accessState)?.message,
+    lacksDatabase: findDatabaseProblem(accessState)?.message ?? accessState.dropped,
     usersAwaitingDatabase: swept.databaseState && listApplied(swept),
   }
 }
@@ -184,13 +189,13 @@ const reportOn = ({ report }: AccessState, level: Access): Report | undefined =>
  * Replaces `access` with the roles or privileges that it stands for. If that is not possible yet, the user is returned
  * unchanged. `plan` then leaves its current privileges as they are.
  */
-function resolveAccess<T extends PrivilegeSpec>(accessState: AccessState, user: T): T | Omit<T, 'access'> {
+function resolveAccess<T extends Entry>(accessState: AccessState, user: T): T | Omit<T, 'access'> {
   const { access, ...withoutAccess } = user
   if (!access) return user
 
   const level = accessState.found?.levels[access]
   if (!level) return user
-  if (awaitsPreparation(accessState, access, level)) return user
+  if (awaitsPreparation(accessState, access, level) || keepsLevelForLogin(accessState, user)) return user
   if (awaitsRoleCheck(accessState, user)) return user
 
   const memberOf = [...(level.privileges?.memberOf ?? []), ...(user.memberOf ?? [])]
@@ -209,6 +214,16 @@ function awaitsPreparation(accessState: AccessState, access: Access, level: Foun
   // Stop waiting once a preparation has finished, even with a failure, so that the account does not keep a higher level.
   const hasFinished = level.rejection !== undefined || reportOn(accessState, access) !== undefined
   return !hasFinished
+}
+
+/**
+ * Whether a Login's user keeps its privileges even after a failed preparation, because its application would otherwise have
+ * none. That lasts only as long as the status reports the problem.
+ */
+function keepsLevelForLogin(accessState: AccessState, { access, rotates }: Entry): boolean {
+  if (rotates === undefined || access === undefined || access === 'owner') return false
+  const level = accessState.found?.levels[access]
+  return level?.isReady === false && findLevelProblem(accessState, access) !== undefined
 }
 
 /** The roles in `memberOf` that may be combined with `write` only after a preparation has found that safe. */
@@ -250,6 +265,16 @@ function findDatabaseProblem({ desiredAccess, found, report, problem }: AccessSt
   return problem ?? report?.problem ?? preparing(desiredAccess)
 }
 
+/** A restored AccountSet looks like a new one, so only an administrator can tell whether an empty database is right. */
+function describeDropped({ desiredAccess, found }: AccessState, swept: Swept): string | undefined {
+  const names = [...new Set(found?.missingDatabases ?? swept.missingDatabases)]
+  if (!desiredAccess.createsDatabase || !found?.hasSeenDatabase || names.length === 0) return undefined
+  const what = `The server no longer has ${names.map((name) => JSON.stringify(name)).join(' and ')}.`
+  const why =
+    'The operator never creates a database twice, because applications would start without their data.'
+  return `${what} ${why} Restore it, or correct spec.server. Only if you want a new, empty database, ${found.adviseCreation?.(names)}`
+}
+
 /** Why the accounts with this access level are `Pending` or `Failed`, or undefined if the level is usable. */
 function findLevelProblem(accessState: AccessState, access: Access): Problem | undefined {
   const level = accessState.found?.levels[access]
@@ -263,7 +288,9 @@ function findLevelProblem(accessState: AccessState, access: Access): Problem | u
       : undefined
   // The database has no role yet whose tables could be granted to the access level.
   const hasNothingToGet = level.privileges !== undefined && report?.levels[access] !== undefined
-  return hasNothingToGet ? undefined : (report?.problem ?? preparing(accessState.desiredAccess))
+  if (hasNothingToGet) return undefined
+  if (accessState.dropped) return { state: 'Pending', message: accessState.dropped }
+  return report?.problem ?? preparing(accessState.desiredAccess)
 }
 
 /** Whether the AccountSet has gained an owner or a database since the last preparation. */
@@ -323,19 +350,19 @@ const noteInspection = (
 ): Pick<UserResult, 'awaitsInspection'> =>
   access && hasLevelRoles && report === undefined ? { awaitsInspection: true } : {}
 
-function findProblem(accessState: AccessState, privileges: PrivilegeSpec): Problem | undefined {
+function findProblem(accessState: AccessState, entry: Entry): Problem | undefined {
   const problem =
-    findDatabaseProblem(accessState) ??
-    (privileges.access && findLevelProblem(accessState, privileges.access))
-  return (
-    problem ?? (awaitsRoleCheck(accessState, privileges) ? preparing(accessState.desiredAccess) : undefined)
-  )
+    findDatabaseProblem(accessState) ?? (entry.access && findLevelProblem(accessState, entry.access))
+  if (!problem) return awaitsRoleCheck(accessState, entry) ? preparing(accessState.desiredAccess) : undefined
+  if (!keepsLevelForLogin(accessState, entry)) return problem
+  const wait = `Until access: ${entry.access} is ready, the user keeps any privileges that it has.`
+  return { state: problem.state, message: `${wait} ${problem.message}` }
 }
 
 /** Adds the problems and warnings of the database and of the access level. */
 function withLevel<T extends UserResult | TeamResult>(
   accessState: AccessState,
-  privileges: PrivilegeSpec,
+  privileges: Entry,
   result: T,
 ): T {
   const problem = findProblem(accessState, privileges)
