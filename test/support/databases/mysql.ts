@@ -26,6 +26,7 @@ import {
   type Rows,
   runOnce,
 } from './server.ts'
+import type { SlowDisk } from './slow-disk.ts'
 
 type MysqlVersion = '8.0.22' | '8.4.2' | '9.6.0'
 
@@ -39,6 +40,8 @@ export async function installMysql(version: MysqlVersion = '9.6.0'): Promise<str
 interface Options {
   /** More flags, also at the initialization and for a replica. */
   readonly flags?: readonly string[]
+  /** Each commit then waits for this disk, and so does a replica. */
+  readonly disk?: SlowDisk | undefined
   /** Turns the new server into that of a managed service, and returns its master user. The least-privilege admin user is not created. */
   readonly imitate?: (asRoot: Client['query']) => Promise<Login>
 }
@@ -66,6 +69,7 @@ export interface Installation {
   /** Puts what the server needs into its folder, and returns its flags. The first says which option file to read. */
   readonly configure: (place: Place) => Promise<readonly string[]>
   readonly generatesCertificate?: boolean | undefined
+  readonly disk?: SlowDisk | undefined
   /** Fills a new data directory. */
   readonly initialize: (place: Place, flags: readonly string[]) => Promise<unknown>
   /** Creates `my_app` and the least login on a new server. Returns the master user, if there is one. */
@@ -101,6 +105,7 @@ async function mysqlInstallation(options: MysqlOptions): Promise<Installation> {
       ...[`--auto-generate-certs=${generatesCertificate ? 'ON' : 'OFF'}`, ...flags],
     ],
     generatesCertificate,
+    disk: options.disk,
     initialize: (place, all) => place.run(program, [...all, '--skip-log-bin', '--initialize-insecure']),
     async prepare({ asAdmin, port }, password) {
       if (options.imitate) return options.imitate(asAdmin)
@@ -153,6 +158,7 @@ export async function mariadbInstallation(options: MariadbOptions): Promise<Inst
     engine: 'mariadb',
     inPlace: files.inPlace,
     program: mariadbd,
+    disk: options.disk,
     async configure(place) {
       if (!files.serverPackage) return ['--no-defaults', ...files.flags, ...flags]
       const root = await files.serverPackage()
@@ -299,9 +305,12 @@ export async function serve(
   authority: Authority,
   more: readonly string[],
 ): Promise<Served> {
+  const { disk } = installation
   const flags = [
     ...(await installation.configure(place)),
-    ...[`--datadir=${join(place.folder, 'data')}`, '--innodb-flush-log-at-trx-commit=0'],
+    ...[`--datadir=${join(place.folder, 'data')}`, `--innodb-flush-log-at-trx-commit=${disk ? 1 : 0}`],
+    // With O_DIRECT, MariaDB writes its log without a sync.
+    ...(disk ? ['--innodb-flush-method=fsync'] : []),
     // Otherwise every client would come from `localhost`, as no pod does.
     '--skip-name-resolve',
   ]
@@ -321,7 +330,11 @@ export async function serve(
     : [`--ssl-ca=${authority.certFile}`, `--ssl-cert=${pair.certFile}`, `--ssl-key=${pair.keyFile}`]
   const asRoot = () => connectWith({ socketPath, user: 'root' })
   // Galera looks for its script on the PATH.
-  const command = [`PATH=${place.folder}:${process.env.PATH}`, installation.program]
+  const command = [
+    `PATH=${place.folder}:${process.env.PATH}`,
+    ...(disk?.variables ?? []),
+    installation.program,
+  ]
   const run = (own: readonly string[]) =>
     place.serve('env', [...command, ...flags, ...address, ...tls, '--connect-timeout=120', ...own], {
       // A Galera node accepts connections before it can read tables.

@@ -24,6 +24,7 @@ import {
   type Replica,
   runOnce,
 } from './server.ts'
+import type { SlowDisk } from './slow-disk.ts'
 
 /** The login `by-certificate` needs a client certificate, and all others need a password. */
 const ACCESS = `hostssl all by-certificate ${HOST}/32 cert
@@ -60,6 +61,8 @@ interface Options {
   readonly imitate?: (asSuperuser: AsSuperuser) => Promise<Login>
   /** More settings, also for a replica. */
   readonly settings?: Readonly<Record<string, string | number>>
+  /** Each commit then waits for this disk, and so does a replica. */
+  readonly disk?: SlowDisk | undefined
   readonly initdbFlags?: readonly string[]
   /** Packages from conda-forge, such as `pgvector=0.8.1`. The server then comes from there too. */
   readonly extensions?: readonly string[]
@@ -176,7 +179,7 @@ export async function startPostgresql(source: Source, options: Options = {}): Pr
   async function serve(place: Place, more: object = {}, fixedPort?: number) {
     const [port = 0] = fixedPort === undefined ? await freePorts(1) : [fixedPort]
     const settings = {
-      ...{ listen_addresses: HOST, port, unix_socket_directories: '', fsync: 'off' },
+      ...{ listen_addresses: HOST, port, unix_socket_directories: '', fsync: options.disk ? 'on' : 'off' },
       ...(options.isPackaged
         ? pathsIn(join(place.folder, 'data'))
         : { autovacuum: 'off', shared_buffers: '16MB' }),
@@ -188,7 +191,8 @@ export async function startPostgresql(source: Source, options: Options = {}): Pr
     const quit = () => place.run(...commandOf('pg_ctl', ['stop', '-s', '-m', 'immediate', '-D', 'data']))
     async function run(): Promise<Client> {
       const answers = async () => (await connect()).close()
-      await place.serve(...commandOf('postgres', ['-D', 'data', ...flags]), { answers, quit })
+      const command = commandOf('postgres', ['-D', 'data', ...flags]).flat()
+      await place.serve('env', [...(options.disk?.variables ?? []), ...command], { answers, quit })
       return connect()
     }
     let superuser = await run()
