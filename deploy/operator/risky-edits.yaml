@@ -44,6 +44,14 @@ spec:
       expression: >-
         variables.reasons.exists(reason, reason in
         ['Unreachable', 'TimedOut', 'ReadOnly', 'LoginRefused', 'CertificateRefused', 'AdminSecretUnusable'])
+    # The admin Secret provides each part of the address that the spec omits. The policy cannot read the Secret.
+    - name: changedAddress
+      expression: >-
+        ['host', 'port'].filter(field, variables.oldServer[?field] != variables.newServer[?field])
+        + (has(variables.newServer.host) || variables.oldServer.adminSecret == variables.newServer.adminSecret ? [] : ['adminSecret'])
+        + ['host', 'port', 'database'].filter(field, !variables.newServer[?field].hasValue()
+        && variables.oldServer.?adminSecretKeys[?field] != variables.newServer.?adminSecretKeys[?field])
+        .map(field, 'adminSecretKeys.' + field)
     - name: inheritsTLS
       expression: "!has(variables.oldServer.clientTLS) && dyn(oldObject).?status.?inheritedClientTLS.hasValue()"
     # Clients that inherit nothing already have the URIs that `unspecified` gives them.
@@ -63,7 +71,8 @@ spec:
     - name: changedFields
       expression: >-
         variables.delivered.size() == 0 ? [] :
-        ((variables.cannotUseServer ? [] : ['host', 'port']) + ['database', 'clientHost'] + (variables.staysUnspecified ? [] : ['clientTLS']))
+        (variables.cannotUseServer ? [] : variables.changedAddress)
+        + (['database', 'clientHost'] + (variables.staysUnspecified ? [] : ['clientTLS']))
         .filter(field, variables.oldServer[?field] != variables.newServer[?field])
         + (variables.changesInheritedMode ? ['tls.mode'] : [])
         + (variables.mayCreateDatabase ? ['createDatabase'] : [])
@@ -98,6 +107,23 @@ spec:
         sets.contains(variables.newServer.?additionalDatabases.orValue([]), variables.oldServer.?additionalDatabases.orValue([]))
         ? [] : variables.delivered.filter(account, has(account.access))
 
+    # Edits that let the operator revoke a Login's password. It does so when the entry and the Login are gone and it sees
+    # no session, but it cannot see brief ones.
+
+    - name: newLogins
+      expression: variables.newAccounts.map(account, account.?deliverTo.orValue(''))
+    # The users of the new entries, as a username and whether it stands for two users.
+    - name: newUsers
+      expression: >-
+        variables.newAccounts.map(account, account.?username.orValue(account.name)
+        + (account.?users.orValue(has(account.deliverTo) ? 2 : 1) == 2 && !account.?dualPassword.orValue(false) ? ' twice' : ''))
+    # A replaced entry keeps its Login, and a renamed Login keeps its users.
+    - name: abandoned
+      expression: >-
+        variables.delivered.filter(account, !(account.deliverTo in variables.newLogins)
+        && !(account.?username.orValue(account.name)
+        + (account.?users.orValue(2) == 2 && !account.?dualPassword.orValue(false) ? ' twice' : '') in variables.newUsers))
+
     # Edits that erase the password that an adopted user already had, which no Secret can restore.
 
     # The Credentials of the old adopted entries, and those of all new entries. Renaming an entry removes its Credentials.
@@ -127,6 +153,9 @@ spec:
         (variables.affected.size() == 0 ? [] : [variables.changes.join(' and ')
         + ' can break the workloads that use the Login ' + string(variables.affected[0].deliverTo)
         + (variables.affected.all(account, account.deliverTo == variables.affected[0].deliverTo) ? '' : ' and other Logins')])
+        + (variables.abandoned.size() == 0 ? [] : ['removing the last entry of the Login ' + string(variables.abandoned[0].deliverTo)
+        + (variables.abandoned.all(account, account.deliverTo == variables.abandoned[0].deliverTo) ? '' : ' and other Logins')
+        + ' revokes its password once the Login is gone, even if a workload still uses it'])
         + (variables.erased.size() == 0 ? [] : ['removing the account ' + string(variables.erased[0].credential)
         + (variables.erased.size() == 1 ? '' : ' (and ' + string(variables.erased.size() - 1) + ' more)')
         + ' can erase the password that its user had before it was adopted'])

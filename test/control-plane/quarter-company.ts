@@ -2,6 +2,7 @@
  * The company of quarter.test.ts: a real API server, the mint service with chosen namespaces, both controllers, PostgreSQL
  * and MariaDB. It remembers every password that was ever minted, and finds out which ones work by logging in.
  */
+
 import { readFile, writeFile } from 'node:fs/promises'
 import { delimiter, dirname, join } from 'node:path'
 import { expect } from 'vitest'
@@ -18,6 +19,7 @@ import {
   startAccountSetPlace,
 } from '../support/control-plane/account-set-place.ts'
 import { GROUP } from '../support/control-plane/aggregated.ts'
+import { confirmation } from '../support/control-plane/confirmation.ts'
 import { API_VERSION } from '../support/control-plane/logins-place.ts'
 import { build, buildOverlay, objectsIn } from '../support/control-plane/shipped.ts'
 import { succeed } from '../support/control-plane/stand-ins.ts'
@@ -249,9 +251,12 @@ function manageSet(place: AccountSetPlace, { endpoint: { engine } }: DatabaseSer
 
   async function edit(
     change: (list: readonly Entry[], kind: keyof Entries) => readonly Entry[],
+    metadata = {},
   ): Promise<void> {
     entries = { accounts: change(entries.accounts, 'accounts'), teams: change(entries.teams, 'teams') }
-    await admin.change(path, (set) => Object.assign(set, { spec: toSpec() }))
+    await admin.change(path, (set) =>
+      Object.assign(set, { metadata: { ...set.metadata, ...metadata }, spec: toSpec() }),
+    )
     await awaitReady(place, path)
   }
 
@@ -262,7 +267,7 @@ function manageSet(place: AccountSetPlace, { endpoint: { engine } }: DatabaseSer
     setEndDate: (names: readonly string[], notAfter: string) =>
       edit((list) => list.map((entry) => (names.includes(entry.name) ? { ...entry, notAfter } : entry))),
     removeEntries: (...names: readonly string[]) =>
-      edit((list) => list.filter(({ name }) => !names.includes(name))),
+      edit((list) => list.filter(({ name }) => !names.includes(name)), confirmation()),
   }
 }
 

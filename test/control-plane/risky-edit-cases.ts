@@ -70,6 +70,7 @@ export async function report(
 const BREAKS = 'can break the workloads that use the Login shop/orders'
 export const changing = (field: string) => `changing spec.server.${field} ${BREAKS}`
 export const reducing = (name: string) => `reducing the privileges of the account ${name} ${BREAKS}`
+export const ABANDONING = 'removing the last entry of the Login shop/orders revokes its password'
 export const ERASING = 'can erase the password that its user had before it was adopted'
 
 /** One edit of each kind, as a merge patch of the spec, with a part of its denial. */
@@ -87,5 +88,6 @@ export const RISKY_EDITS: readonly (readonly [edit: object, risk: string])[] = [
   [withEntry(WEB, { access: 'read' }), reducing('web')],
   [withEntry(JOBS, { memberOf: ['a'] }), reducing('jobs')],
   [withEntry(JOBS, { privileges: ['SELECT'] }), reducing('jobs')],
+  [{ accounts: [JANE, LEGACY] }, ABANDONING],
   [withEntry(LEGACY, null), `.legacy ${ERASING}`],
 ]

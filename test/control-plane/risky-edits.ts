@@ -15,6 +15,7 @@ import { program } from '../support/tools/programs.ts'
 import { appliedSets } from './applied-sets.ts'
 import { refusal, SOON } from './policy-objects.ts'
 import {
+  ABANDONING,
   changing,
   confirmed,
   ERASING,
@@ -92,6 +93,7 @@ export function testRiskyEdits(plane: () => ControlPlane): void {
     [{ server: { clientTLS: { mode: 'verify-full' } } }, changing('clientTLS')],
     [{ server: { additionalDatabases: null } }, 'spec.server.additionalDatabases'],
     [{ ...TYPO, accounts: [LEGACY] }, changing('database')],
+    [{ server: { adminSecretKeys: { port: 'other' } } }, changing('adminSecretKeys.port')],
     [withEntry(WEB, { access: undefined }), reducing('web')],
     [withEntry(WEB, { access: 'read', users: 2, deliverTo: undefined }), reducing('web')],
     [withEntry(WEB, { access: 'read', name: 'site', username: 'web' }), reducing('web')],
@@ -109,6 +111,7 @@ export function testRiskyEdits(plane: () => ControlPlane): void {
   test.each([
     SPEC,
     { server: { replicas: ['orders-ro'], adminSecret: 'other', createDatabase: true } },
+    { server: { adminSecretKeys: { host: 'other', database: 'other', password: 'other' } } },
     { server: { tls: { mode: 'verify-full', caSecret: 'ca' } } },
     { server: { additionalDatabases: ['cache', 'new', 'queue'] } },
     { accounts: SPEC.accounts.toReversed() },
@@ -160,6 +163,64 @@ export function testRiskyEdits(plane: () => ControlPlane): void {
   test('an additional database may be removed if no Login has an access level', async () => {
     const name = await create(withEntry(WEB, null))
     expect(await attempt(name, { server: { additionalDatabases: null } })).toEqual(ACCEPTED)
+  })
+
+  describe('whose address comes from the admin Secret', () => {
+    const WITHOUT_ADDRESS = { server: { host: null, database: null } }
+
+    test.each([
+      [{ adminSecret: 'other' }, 'adminSecret'],
+      [{ adminSecretKeys: { host: 'privateIP' } }, 'adminSecretKeys.host'],
+      [{ adminSecretKeys: { database: 'name' } }, 'adminSecretKeys.database'],
+    ])('%j needs a confirmation, except during a failover or without a Login', async (server, field) => {
+      await expectNeedsConfirmation(await create(WITHOUT_ADDRESS), { server }, changing(field))
+      expect(await attempt(await create(WITHOUT_ADDRESS, 'LoginRefused'), { server })).toEqual(ACCEPTED)
+      expect(await attempt(await create({ ...WITHOUT_ADDRESS, accounts: [JANE] }), { server })).toEqual(
+        ACCEPTED,
+      )
+    })
+
+    test('other admin credentials from the same Secret need no confirmation', async () => {
+      const server = { adminUser: 'root', adminSecretKeys: { password: 'root' } }
+      expect(await attempt(await create(WITHOUT_ADDRESS), { server })).toEqual(ACCEPTED)
+    })
+  })
+
+  describe('of the last entry of a Login', () => {
+    const RENAMED = { ...WEB, deliverTo: 'shop/sales' }
+    const ONE_USER = { ...WEB, users: 1 }
+    const DUAL = { ...WEB, dualPassword: true }
+
+    test.each([
+      ['removing it', [WEB], []],
+      ['removing it with one user', [ONE_USER], []],
+      ['removing it with dual passwords', [DUAL], []],
+      [
+        "removing it beside another Login's entry",
+        [WEB, { ...RENAMED, name: 'sales' }],
+        [{ ...RENAMED, name: 'sales' }],
+      ],
+      ['renaming both it and the Login', [WEB], [{ ...RENAMED, name: 'sales' }]],
+      ['removing deliverTo, which replaces its two users', [WEB], [{ ...WEB, deliverTo: undefined }]],
+    ])('%s needs a confirmation', async (_, before, accounts) =>
+      expectNeedsConfirmation(await create({ accounts: before }), { accounts }, ABANDONING),
+    )
+
+    test.each([
+      ['renaming the Login', WEB, RENAMED],
+      ['renaming the Login of one user', ONE_USER, { ...RENAMED, users: 1 }],
+      ['renaming the Login of dual passwords', DUAL, { ...RENAMED, dualPassword: true }],
+      ['renaming both with the same username', WEB, { ...RENAMED, name: 'sales', username: 'web' }],
+      ['replacing it', WEB, { ...WEB, name: 'site' }],
+      ['removing deliverTo from the same users', WEB, { ...WEB, deliverTo: undefined, users: 2 }],
+    ])('%s needs no confirmation', async (_, before, after) => {
+      expect(await attempt(await create({ accounts: [before] }), { accounts: [after] })).toEqual(ACCEPTED)
+    })
+
+    test('a failover does not excuse removing it', async () => {
+      const name = await create({ accounts: [WEB] }, 'Unreachable')
+      expect(await attempt(name, { accounts: [] })).toEqual(denied(ABANDONING))
+    })
   })
 
   describe('during a failover', () => {
@@ -379,6 +440,18 @@ export function testRiskyEdits(plane: () => ControlPlane): void {
 
     test('stays within the cost limit if it is harmless', async () => {
       expect(await attempt(name, { accounts: accounts.toReversed() })).toEqual(ACCEPTED)
+    })
+
+    test('stays within the cost limit if every entry and Login is renamed', async () => {
+      const renamed = accounts.map((account) => ({
+        ...account,
+        username: undefined,
+        name: `b${account.name.slice(1)}`,
+        deliverTo: `b${account.deliverTo.slice(1)}`,
+      }))
+      expect(await attempt(name, { accounts: renamed })).toEqual(
+        denied('and other Logins revokes its password'),
+      )
     })
 
     test('stays within the cost and message limits if everything is at risk', async () => {

@@ -1,9 +1,11 @@
 /** Finds valid passwords whose Login no longer exists. Deleting a Login or its namespace does not revoke its passwords. */
 
 import { forEachLimited } from '../../core/concurrency.ts'
+import { CONFIRM_ANNOTATION } from '../../core/confirmation.ts'
 import { shellWord } from '../../core/text.ts'
 import { DELIVER_TO, isLoginName } from '../../credentials/secret/consent.ts'
 import { readCredential, type StoredCredential } from '../../credentials/view/view.ts'
+import { type AccountSet, listCredentials } from '../../k8s/crds/account-set.ts'
 import { fullName, type Login } from '../../k8s/crds/login.ts'
 import { findNamedLogin } from '../check/consent.ts'
 import type { ClusterReader } from '../shared/cluster/reader.ts'
@@ -23,7 +25,7 @@ interface Account extends StoredCredential {
 
 export async function checkOrphans(
   reader: ClusterReader,
-  { accounts, input }: Live,
+  { accounts, accountSets, input }: Live,
   listed: Listed,
   attempt: Attempt,
 ): Promise<readonly CheckResult[]> {
@@ -45,10 +47,22 @@ export async function checkOrphans(
     wasRead.set(namespace, logins !== undefined)
     for (const { metadata } of logins ?? []) existing.add(fullName(metadata))
   })
+  const sets = new Map(accountSets.map((set) => [fullName(set.metadata), set]))
   return [...byNamespace]
     .flatMap(([namespace, credentials]) => (wasRead.get(namespace) ? credentials : []))
     .filter(({ login }) => !existing.has(login))
-    .map(describeOrphan)
+    .map((credential) => describeOrphan(credential, findEntry(credential, sets)))
+}
+
+/** The name of the account's entry. While it has one, the operator keeps the password. */
+function findEntry({ view }: Account, sets: ReadonlyMap<string, AccountSet>): string | undefined {
+  const { namespace, name } = view.metadata
+  const { accountSet = '' } = view.spec
+  return sets
+    .get(fullName({ namespace, name: accountSet }))
+    ?.spec.accounts?.find((entry) =>
+      listCredentials(accountSet, entry).some(({ credential }) => credential === name),
+    )?.name
 }
 
 const isDelivered = (credential: Account): boolean =>
@@ -60,23 +74,26 @@ const isDelivered = (credential: Account): boolean =>
  * Reports a password whose Login is missing. It only warns, because the Login may be in a cluster that `doctor` cannot
  * see.
  */
-function describeOrphan(credential: Account): CheckResult {
+function describeOrphan(credential: Account, entry: string | undefined): CheckResult {
   const { name, namespace } = credential.view.metadata
   const { by } = credential.view.status.password
   const minted = by ? `, minted by ${by}` : ''
+  const kept = entry ? `, which the entry "${entry}" keeps valid` : ''
   return warning(
     'LoginMissing',
     `credential/${name} in ${namespace}`,
-    `it has a password${minted}, but this cluster has no Login ${credential.login}. Unless that Login is in another cluster, nothing rotates the password`,
-    `${adviseOnOrphan(credential)}; not if the Login is in another cluster`,
+    `it has a password${minted}${kept}, but this cluster has no Login ${credential.login}. Unless that Login is in another cluster, nothing rotates the password`,
+    `${adviseOnOrphan(credential, entry)}; not if the Login is in another cluster`,
   )
 }
 
-function adviseOnOrphan({ view, stored }: StoredCredential): string {
+function adviseOnOrphan({ view, stored }: StoredCredential, entry: string | undefined): string {
   const { name, namespace } = view.metadata
   const revoke = `kubectl revoke -n ${namespace} ${shellWord(name)}`
-  // The operator would put the annotation back.
   const { accountSet, deliverTo } = view.spec
+  // For an AccountSet's account, the operator would put the annotation `DELIVER_TO` back.
+  if (entry)
+    return `${revoke} # if the application still runs, restore its Login instead. Otherwise, also remove the entry from AccountSet ${accountSet}, and give its annotation ${CONFIRM_ANNOTATION} a new value in the same edit`
   if (accountSet) return `${revoke} # then remove any entry for it from AccountSet ${accountSet}`
   // The view was made from the Secret alone, so without `deliverTo`, the annotation is on the CredentialTemplate.
   const holder = deliverTo

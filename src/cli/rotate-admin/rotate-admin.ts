@@ -10,6 +10,7 @@
  * replace the lock: a stalled run would set its password after a later rotation had finished.
  */
 
+import { CONFIRM_ADVICE } from '../../core/confirmation.ts'
 import { ExplainedError } from '../../core/message.ts'
 import { visible } from '../../core/text.ts'
 import { generatePassword } from '../../credentials/password.ts'
@@ -163,7 +164,7 @@ async function rotate(services: RotateAdminServices, target: Target, locked: Loc
   )
   for (const { metadata } of target.neighbors)
     services.printError(
-      `warning: AccountSet ${metadata.name} uses the same server with another Secret. If it has the same admin user, it is now locked out: set its spec.server.adminSecret to ${server.adminSecret}`,
+      `warning: AccountSet ${metadata.name} uses the same server with another Secret. If it has the same admin user, it is now locked out: set its spec.server.adminSecret to ${server.adminSecret}. ${CONFIRM_ADVICE}`,
     )
 }
 

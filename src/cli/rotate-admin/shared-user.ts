@@ -1,4 +1,5 @@
 /** Finds the AccountSets that log in as the same admin user with another Secret, which a rotation would lock out. */
+import { CONFIRM_ADVICE } from '../../core/confirmation.ts'
 import type { AccountSet } from '../../k8s/crds/account-set.ts'
 import { RotationError } from './error.ts'
 
@@ -17,6 +18,6 @@ export function requireUnsharedUser(set: AccountSet, neighbors: readonly Account
     .map(({ metadata }) => `"${metadata.name}"`)
   if (names.length === 0) return
   throw new RotationError(
-    `nothing was changed: the rotation would lock out AccountSet ${names.join(', ')}, which has the same server and admin user in another Secret. Set its spec.server.adminSecret to ${set.spec.server.adminSecret}, or give it its own admin user. If you will update that Secret yourself, add --force`,
+    `nothing was changed: the rotation would lock out AccountSet ${names.join(', ')}, which has the same server and admin user in another Secret. Set its spec.server.adminSecret to ${set.spec.server.adminSecret}, or give it its own admin user. ${CONFIRM_ADVICE}. If you will update that Secret yourself, add --force`,
   )
 }

@@ -2,7 +2,7 @@
 import { afterAll, beforeAll, describe, expect, type TestContext, test, vi } from 'vitest'
 import { startWire } from '../../support/network/wire.ts'
 import { NO_LOGIN, SOON } from '../import-shop.ts'
-import { type Application, deployApplication } from './application.ts'
+import { type Application, deployApplication, type Edit } from './application.ts'
 import {
   confirmed,
   ENGINES,
@@ -206,6 +206,22 @@ describe.concurrent('a new database on MariaDB', () => {
   })
 })
 
+test.concurrent("keeps its address when adminSecret is changed to another server's without a confirmation", async (context) => {
+  const given = server({ createDatabase: true })
+  const application = await deployApplication(site, { engine: 'postgresql', hasPool: false, given }, context)
+  const before = await application.readUri()
+  const useOtherSecret: Edit = ({ admin, set }, { otherPort }) => {
+    admin.metadata.name = 'other-admin'
+    admin.stringData.port = `${otherPort}`
+    set.spec.server.adminSecret = 'other-admin'
+  }
+  await expect(application.sync(useOtherSecret)).rejects.toThrow('changing spec.server.adminSecret')
+  await application.sync()
+  await rotate(application)
+  expect(new URL(await application.readUri()).port).toBe(new URL(before).port)
+  expect(application.failures).toEqual([])
+})
+
 test.concurrent('recovers from kubectl revoke on the active account with the command in its warning', async (context) => {
   const application = await deployApplication(site, { engine: 'postgresql', hasPool: true }, context)
   const { stderr } = await application.run('kubectl-revoke', 'orders.web-a')
@@ -218,11 +234,13 @@ test.concurrent('recovers from kubectl revoke on the active account with the com
 test.concurrent('keeps the password when an entry, its Login and its Deployment are deleted, and resumes after the revert', async (context) => {
   const application = await deployApplication(site, { engine: 'postgresql', hasPool: false }, context)
   const before = await application.readUri()
-  await application.sync((manifests) => {
+  const prune: Edit = (manifests) => {
     manifests.set.spec.accounts = []
     delete manifests.login
     delete manifests.deployment
-  })
+  }
+  await expect(application.sync(prune)).rejects.toThrow('removing the last entry')
+  await application.sync(confirmed(prune))
   await application.reaches('set', 'Applied')
   await application.replaceAllPods()
   await application.logIn(before)

@@ -98,7 +98,7 @@ export const MISTAKES: readonly Mistake[] = [
   { name: 'a typo in the database of the admin Secret', hasRotated: true, edit: adminSecret({ dbname: 'shopx' }), set: 'UserPending', ...WAITS },
   { name: 'a typo in the database of the admin Secret', ...MARIADB, edit: adminSecret({ dbname: 'shopx' }), ...NO_ADDRESS },
   { name: 'a typo in the admin username', edit: adminSecret({ username: 'mintocne' }), set: 'LoginRefused', ...WAITS },
-  { name: 'a typo in adminSecret', edit: server({ adminSecret: 'amdin' }), set: 'AdminSecretUnusable', ...WAITS },
+  { name: 'a typo in adminSecret', edit: server({ adminSecret: 'amdin' }), isRisky: true, set: 'AdminSecretUnusable', ...WAITS },
   { name: 'a TLS mode that rejects the certificate', edit: server({ tls: { mode: 'verify-full' } }), isRisky: true, set: 'CertificateRefused', ...WAITS },
 
   { name: 'a typo in deliverTo', edit: entry({ deliverTo: 'shop/odrers' }), login: 'WaitingForAccount' },

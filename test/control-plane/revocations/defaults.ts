@@ -3,6 +3,7 @@ import { join } from 'node:path'
 import { test } from 'vitest'
 import { DIRECT_GROUP } from '../../../src/kubectl/server/options.ts'
 import { GROUP } from '../../support/control-plane/aggregated.ts'
+import { confirmation } from '../../support/control-plane/confirmation.ts'
 import { installPostgresql } from '../../support/databases/postgresql.ts'
 import { decode } from '../../support/kube.ts'
 import { NEITHER, statusShows } from './blockers.ts'
@@ -143,7 +144,10 @@ export function testDefaults(getCluster: () => Cluster): void {
 
     const application = await site.hold(await (await deliver(site, 'web')).readSecret())
     const name = await findCredential(site, application.login)
-    await cluster.admin.change(site.setPath, ({ spec }) => spec.accounts.shift())
+    await cluster.admin.change(site.setPath, ({ metadata, spec }) => {
+      Object.assign(metadata, confirmation())
+      spec.accounts.shift()
+    })
     await statusShows(site, 'has left the list')
     const removed = await kubectl('revoke', name)
     expect(removed.result, `the account of a removed entry: ${removed.messages}`).toBe(0)

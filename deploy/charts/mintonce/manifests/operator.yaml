@@ -1809,6 +1809,13 @@ spec:
   - expression: variables.reasons.exists(reason, reason in ['Unreachable', 'TimedOut',
       'ReadOnly', 'LoginRefused', 'CertificateRefused', 'AdminSecretUnusable'])
     name: cannotUseServer
+  - expression: '[''host'', ''port''].filter(field, variables.oldServer[?field] !=
+      variables.newServer[?field]) + (has(variables.newServer.host) || variables.oldServer.adminSecret
+      == variables.newServer.adminSecret ? [] : [''adminSecret'']) + [''host'', ''port'',
+      ''database''].filter(field, !variables.newServer[?field].hasValue() && variables.oldServer.?adminSecretKeys[?field]
+      != variables.newServer.?adminSecretKeys[?field]) .map(field, ''adminSecretKeys.''
+      + field)'
+    name: changedAddress
   - expression: '!has(variables.oldServer.clientTLS) && dyn(oldObject).?status.?inheritedClientTLS.hasValue()'
     name: inheritsTLS
   - expression: '!has(variables.oldServer.clientTLS) && !variables.inheritsTLS &&
@@ -1820,8 +1827,8 @@ spec:
   - expression: variables.newServer.?createDatabase.orValue(false) && !variables.oldServer.?createDatabase.orValue(false)
       && variables.reasons.exists(reason, reason != 'Applied')
     name: mayCreateDatabase
-  - expression: 'variables.delivered.size() == 0 ? [] : ((variables.cannotUseServer
-      ? [] : [''host'', ''port'']) + [''database'', ''clientHost''] + (variables.staysUnspecified
+  - expression: 'variables.delivered.size() == 0 ? [] : (variables.cannotUseServer
+      ? [] : variables.changedAddress) + ([''database'', ''clientHost''] + (variables.staysUnspecified
       ? [] : [''clientTLS''])) .filter(field, variables.oldServer[?field] != variables.newServer[?field])
       + (variables.changesInheritedMode ? [''tls.mode''] : []) + (variables.mayCreateDatabase
       ? [''createDatabase''] : [])'
@@ -1846,6 +1853,16 @@ spec:
       variables.oldServer.?additionalDatabases.orValue([])) ? [] : variables.delivered.filter(account,
       has(account.access))'
     name: losingDatabase
+  - expression: variables.newAccounts.map(account, account.?deliverTo.orValue(''))
+    name: newLogins
+  - expression: 'variables.newAccounts.map(account, account.?username.orValue(account.name)
+      + (account.?users.orValue(has(account.deliverTo) ? 2 : 1) == 2 && !account.?dualPassword.orValue(false)
+      ? '' twice'' : ''''))'
+    name: newUsers
+  - expression: 'variables.delivered.filter(account, !(account.deliverTo in variables.newLogins)
+      && !(account.?username.orValue(account.name) + (account.?users.orValue(2) ==
+      2 && !account.?dualPassword.orValue(false) ? '' twice'' : '''') in variables.newUsers))'
+    name: abandoned
   - expression: '[dyn(variables.oldAccounts.filter(account, account.?adopt.orValue(false))),
       variables.newAccounts].map(accounts, [''-a'', ''-b''].map(suffix, accounts.map(account,
       request.name + ''.'' + account.name + (account.?dualPassword.orValue(false)
@@ -1868,8 +1885,12 @@ spec:
   - expression: '(variables.affected.size() == 0 ? [] : [variables.changes.join(''
       and '') + '' can break the workloads that use the Login '' + string(variables.affected[0].deliverTo)
       + (variables.affected.all(account, account.deliverTo == variables.affected[0].deliverTo)
-      ? '''' : '' and other Logins'')]) + (variables.erased.size() == 0 ? [] : [''removing
-      the account '' + string(variables.erased[0].credential) + (variables.erased.size()
+      ? '''' : '' and other Logins'')]) + (variables.abandoned.size() == 0 ? [] :
+      [''removing the last entry of the Login '' + string(variables.abandoned[0].deliverTo)
+      + (variables.abandoned.all(account, account.deliverTo == variables.abandoned[0].deliverTo)
+      ? '''' : '' and other Logins'') + '' revokes its password once the Login is
+      gone, even if a workload still uses it'']) + (variables.erased.size() == 0 ?
+      [] : [''removing the account '' + string(variables.erased[0].credential) + (variables.erased.size()
       == 1 ? '''' : '' (and '' + string(variables.erased.size() - 1) + '' more)'')
       + '' can erase the password that its user had before it was adopted''])'
     name: risks

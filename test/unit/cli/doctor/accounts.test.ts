@@ -16,7 +16,7 @@ import {
   setReady,
   VERIFIER,
 } from './cases.ts'
-import { ago, type Cluster, createCluster, DAY, EXAMPLES, object } from './cluster.ts'
+import { addAccountSet, ago, type Cluster, createCluster, DAY, EXAMPLES, object } from './cluster.ts'
 
 function unbindLoginController(cluster: Cluster): void {
   for (const role of ['applications', 'accounts'])
@@ -459,6 +459,22 @@ describe('an account whose Login is gone', () => {
     expect(await complaints(cluster)).toContainEqual(
       expect.stringContaining(
         '=> kubectl revoke -n db orders.web-a # then remove any entry for it from AccountSet orders;',
+      ),
+    )
+  })
+
+  test('an entry that keeps the password is named, with the confirmation that its removal needs', async () => {
+    const cluster = createCluster('knative')
+    orphan(cluster)
+    account(cluster).metadata.labels[`delivery.${PREFIX}account-set`] = 'orders'
+    addAccountSet(cluster, 'db', {})
+    cluster.find('AccountSet', 'orders').spec.accounts = [
+      { name: 'jane' },
+      { name: 'web', deliverTo: 'shop/orders' },
+    ]
+    expect(await complaints(cluster)).toContainEqual(
+      expect.stringMatching(
+        /the entry "web" .* has no Login shop\/orders.* => kubectl revoke .* restore its Login .* credentials.cozystack.io\/confirm a new value/,
       ),
     )
   })
