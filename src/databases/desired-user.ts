@@ -115,8 +115,8 @@ export interface TlsRequirement {
 }
 
 export interface DesiredTls {
-  /** The clients inherit the operator's TLS mode. */
-  readonly isInherited: boolean
+  /** Whether the clients inherit the operator's TLS mode. Undefined if the ownership marker is to stay as it is. */
+  readonly isInherited: boolean | undefined
   /** Absent if the clients are not told to use TLS. */
   readonly requirement?: TlsRequirement
 }

@@ -10,6 +10,7 @@ import type { Kit } from './kit.ts'
 const UNSPECIFIED = { clientTLS: { mode: 'unspecified' } }
 const VERIFY = { clientTLS: { mode: 'verify-full' } }
 const INHERIT = { clientTLS: undefined }
+const NO_TLS = { tls: { mode: 'disable' } }
 const WEB = { name: 'web', deliverTo: 'shop/web' }
 
 let sets = 0
@@ -58,7 +59,8 @@ export function testInheritedTls(kit: Kit): void {
       ['inherited TLS', [INHERIT], 'verify-full'],
       ['had no TLS', [UNSPECIFIED, INHERIT], undefined],
       ['had explicit TLS, and then inherited it', [VERIFY, INHERIT], 'verify-full'],
-      ['inherited TLS until it was turned off', [INHERIT, UNSPECIFIED], undefined],
+      ['inherited TLS until the operator lost it', [INHERIT, NO_TLS], undefined],
+      ['inherited TLS again after an override', [INHERIT, UNSPECIFIED, INHERIT], 'verify-full'],
     ])('for clients that %s', async (_, [first = {}, ...later], mode) => {
       const before = await createSet(kit, first, accounts)
       await before.mint('app')
@@ -72,6 +74,66 @@ export function testInheritedTls(kit: Kit): void {
         mode,
         mode ? undefined : true,
       ])
+    })
+  })
+
+  describe('after an override is reverted', () => {
+    const REVERT = { ...INHERIT, clientHost: undefined, tls: undefined }
+    const JOBS = { name: 'jobs', deliverTo: 'shop/jobs' }
+    const WITHOUT_TLS = [undefined, true]
+    const tlsOf = (set: Awaited<ReturnType<typeof createSet>>) => [
+      set.modeOf('web-a'),
+      set.set().status?.needsClientTLS,
+    ]
+
+    test.each([UNSPECIFIED, { clientTLS: { mode: 'disable' } }, { clientHost: '127.0.0.1:5432' }])(
+      'clients inherit TLS again, also if they have rotated under %j',
+      async (override) => {
+        const set = await createSet(kit, INHERIT, [WEB])
+        await set.mint('web-a')
+        await set.edit(override)
+        expect(set.modeOf('web-a')).not.toBe('verify-full')
+        const waysToLogIn = await set.mint('web-b')
+        set.revoke('web-a')
+        await set.reconcile()
+        await set.edit(REVERT)
+        expect([set.modeOf('web-b'), set.ready().reason, set.repairs()]).toEqual([
+          'verify-full',
+          'Applied',
+          undefined,
+        ])
+        expect(await waysToLogIn()).toContain('TLS')
+      },
+    )
+
+    test.each([
+      ['was added', [WEB]],
+      ['got its first password', [WEB, JOBS]],
+    ])('nobody gets TLS if an application %s meanwhile', async (_, entries) => {
+      const set = await createSet(kit, INHERIT, entries)
+      await set.mint('web-a')
+      await set.edit(UNSPECIFIED, [WEB, JOBS])
+      const waysToLogIn = await set.mint('jobs-a')
+      await set.edit(REVERT)
+      expect([tlsOf(set), set.modeOf('jobs-a')]).toEqual([WITHOUT_TLS, undefined])
+      expect(await waysToLogIn()).toContain('plaintext')
+    })
+
+    test('clients get no TLS from an edit of the mode of the operator, which needs no confirmation', async () => {
+      const set = await createSet(kit, INHERIT, [WEB])
+      await set.mint('web-a')
+      await set.edit(NO_TLS)
+      await set.edit(REVERT)
+      expect(tlsOf(set)).toEqual(WITHOUT_TLS)
+    })
+
+    test('clients that never had TLS do not get it from an adopted user that had', async () => {
+      const former = await createSet(kit, INHERIT, [{ name: 'app' }])
+      await former.mint('app')
+      const set = await createSet(kit, UNSPECIFIED, [WEB])
+      await set.mint('web-a')
+      await set.edit(REVERT, [WEB, { name: 'old', username: former.userOf('app'), adopt: true }])
+      expect(tlsOf(set)).toEqual(WITHOUT_TLS)
     })
   })
 

@@ -118,6 +118,19 @@ test('the markers restore a mode that was removed from the Secret', async () => 
   expect(world.secret('jane').metadata.annotations[TLS_MODE]).toBe('verify-full')
 })
 
+test('an override that is reverted while the server is down ends when the server returns', async () => {
+  const world = await serving()
+  editServer(world, UNSPECIFIED)
+  await world.reconcile()
+  editServer(world, { clientTLS: undefined })
+  Object.assign(world.server, { inheritsTls: true, problem: DOWN })
+  await world.reconcile()
+  expect([tlsOf(world), world.set().status?.needsClientTLS]).toEqual([undefined, undefined])
+  world.server.problem = undefined
+  await world.reconcile()
+  expect(tlsOf(world)).toEqual(VERIFIED)
+})
+
 describe('an AccountSet whose users have passwords without TLS', () => {
   test('keeps its Secrets, stays ready, and asks for clientTLS', async () => {
     const world = await servingInPlaintext()
