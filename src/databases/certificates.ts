@@ -68,9 +68,14 @@ function parse(base64: string): readonly X509Certificate[] {
   }
 }
 
-/** Whether the server's own certificate is valid for this hostname or IP address. */
-export function namesHost([own = '']: ServerCertificates, host: string): boolean {
+/** Whether the server's own certificate is valid for this hostname or IP address. Most clients fall back to the Common Name. */
+export function namesHost(
+  [own = '']: ServerCertificates,
+  host: string,
+  { usesCommonName = true } = {},
+): boolean {
+  const subject = usesCommonName ? 'default' : 'never'
   return parse(own).some((certificate) =>
-    isIP(host) ? certificate.checkIP(host) : certificate.checkHost(host),
+    isIP(host) ? certificate.checkIP(host) : certificate.checkHost(host, { subject }),
   )
 }

@@ -119,6 +119,8 @@ export interface Converged {
   /** Absent without `poolerAuth`. */
   readonly poolerAuth?: PoolerAuthStatus | undefined
   readonly adminUserId?: string | undefined
+  /** Clients verify the name in `clientHost`, and the server's certificate does not have it. */
+  readonly lacksClientHost?: boolean | undefined
   /** Absent if the operator can terminate sessions on every replica. */
   readonly replicas?: ReplicasStatus | undefined
   readonly adminIsSuperuser?: boolean | undefined

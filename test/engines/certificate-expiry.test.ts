@@ -43,8 +43,13 @@ describe.each(SERVERS)('$engine', ({ engine, start, files, reload }) => {
   async function createCa(days: readonly [number, number] = [-100, 3000]) {
     const folder = await temporaryFolder()
     const ca = await issueDated(folder, { days, caName: 'orders-ca' })
-    async function install(from: number, to: number, target: Pick<DatabaseServer, 'asAdmin'> = server) {
-      const { pem, keyFile } = await issueDated(folder, { days: [from, to], signer: ca })
+    async function install(
+      from: number,
+      to: number,
+      target: Pick<DatabaseServer, 'asAdmin'> = server,
+      names = {},
+    ) {
+      const { pem, keyFile } = await issueDated(folder, { days: [from, to], signer: ca, ...names })
       const [paths] = await target.asAdmin(files)
       // Servers often send the root too.
       await writeFile(String(paths?.cert), pem + ca.pem)
@@ -140,6 +145,26 @@ describe.each(SERVERS)('$engine', ({ engine, start, files, reload }) => {
     expect(await set.nextStatus()).toMatchObject(EXPIRED)
     set.storeCa(unrelated.pem + ca.pem + (await ca.renew(-1, 3000)).pem)
     expect(await set.nextStatus()).toMatchObject(HEALTHY)
+  })
+
+  test('warns about a certificate that has only a Common Name, until it has the advised name', async () => {
+    const ca = await createCa()
+    await ca.install(-1, 89, server, { commonName: 'localhost' })
+    const set = await createSet(ca.pem, {}, { host: 'localhost' })
+    const status = await set.nextStatus()
+    expect(status).toMatchObject(warnsOf(/has localhost only as its Common Name, so .* Go/))
+    const [altNames] = /DNS:\w+/.exec(status.message) ?? []
+    await ca.install(-1, 89, server, { commonName: 'localhost', altNames })
+    expect(await set.nextStatus()).toMatchObject(HEALTHY)
+  })
+
+  test('suggests adding the name in clientHost only while the certificate lacks it', async () => {
+    const ca = await createCa()
+    await ca.install(-1, 89)
+    const set = await createSet(ca.pem, { clientHost: 'orders.example.org:6432' })
+    expect((await set.nextStatus()).message).toMatch(/has not verified their address .* add that name/)
+    await ca.install(-1, 89, server, { altNames: `IP:${HOST},DNS:orders.example.org` })
+    expect((await set.nextStatus()).message).toMatch(/has not verified their address \S+ If it needs/)
   })
 
   test("warns about a replica's certificate", async () => {

@@ -17,13 +17,17 @@ interface Request {
   readonly days: readonly [from: number, to: number]
   /** Makes it a CA. Otherwise it is a server's certificate for `HOST` and `db.example.org`. */
   readonly caName?: string
+  /** Replaces those names with this Common Name alone. */
+  readonly commonName?: string
+  /** Replaces only the subject alternative names, as in `DNS:localhost`. */
+  readonly altNames?: string
   /** Without one, it is self-signed. */
   readonly signer?: KeyPair
   /** An earlier certificate whose key it keeps. */
   readonly renews?: KeyPair
 }
 
-const configOf = (isCa: boolean): string => `[req]
+const configOf = (isCa: boolean, altNames: string): string => `[req]
 distinguished_name = none
 [none]
 [ca]
@@ -39,7 +43,7 @@ x509_extensions = added
 commonName = supplied
 [added]
 subjectKeyIdentifier = hash
-${isCa ? 'basicConstraints = critical,CA:TRUE' : `subjectAltName = IP:${HOST},DNS:db.example.org`}
+${isCa ? 'basicConstraints = critical,CA:TRUE' : altNames && `subjectAltName = ${altNames}`}
 `
 
 const toOpensslTime = (days: number): string =>
@@ -51,11 +55,18 @@ const newKey = () =>
 /** Writes the files to a new folder in `parent`. */
 export async function issueDated(
   parent: string,
-  { days, caName, signer, renews }: Request,
+  {
+    days,
+    caName,
+    commonName,
+    altNames = commonName ? '' : `IP:${HOST},DNS:db.example.org`,
+    signer,
+    renews,
+  }: Request,
 ): Promise<DatedCertificate> {
   const cwd = await mkdtemp(join(parent, 'dated-'))
   const files = {
-    config: configOf(caName !== undefined),
+    config: configOf(caName !== undefined, altNames),
     index: '',
     serial: `01${randomBytes(16).toString('hex')}\n`,
     key: renews ? await readFile(renews.keyFile) : newKey(),
@@ -64,7 +75,16 @@ export async function issueDated(
 
   const openssl = (command: string, ...args: readonly string[]) =>
     succeed('openssl', [command, '-config', 'config', ...args], { cwd })
-  await openssl('req', '-new', '-subj', `/CN=${caName ?? HOST}`, '-key', 'key', '-out', 'request')
+  await openssl(
+    'req',
+    '-new',
+    '-subj',
+    `/CN=${caName ?? commonName ?? HOST}`,
+    '-key',
+    'key',
+    '-out',
+    'request',
+  )
   const signing = signer
     ? ['-cert', signer.certFile, '-keyfile', signer.keyFile]
     : ['-selfsign', '-keyfile', 'key']

@@ -6,6 +6,7 @@ import { findChain, namesHost, type ServerCertificates } from '../../../database
 import type { ClientTrust } from '../../../databases/database.ts'
 import type { Endpoint } from '../../../databases/endpoint.ts'
 import { nameOf } from '../../../databases/errors.ts'
+import { warnOfCommonName } from './certificate-names.ts'
 import type { Replica } from './sessions.ts'
 
 /**
@@ -51,13 +52,17 @@ interface CertificateFacts {
 export type CertificateCheck = (facts: CertificateFacts) => readonly string[]
 
 /**
- * Creates the check for one AccountSet. It parses the certificates only after a change, because a CA bundle can have a
- * hundred.
+ * Creates the check for one AccountSet, which includes `certificate-names.ts`. It parses the certificates only after a
+ * change, because a CA bundle can have a hundred.
  */
 export function createCertificateCheck(endpoint: Endpoint): CertificateCheck {
   const operator = checksCertificate(endpoint.tls.mode) ? { ca: endpoint.tls.ca } : undefined
   let last:
-    | { readonly verifications: readonly Verification[]; readonly expiries: readonly Expiry[] }
+    | {
+        readonly verifications: readonly Verification[]
+        readonly expiries: readonly Expiry[]
+        readonly nameWarnings: readonly string[]
+      }
     | undefined
 
   return ({ primary, replicas, clients, now }) => {
@@ -72,8 +77,13 @@ export function createCertificateCheck(endpoint: Endpoint): CertificateCheck {
       })),
     ]
     if (!last || !isDeepStrictEqual(last.verifications, verifications))
-      last = { verifications, expiries: listExpiries(verifications) }
-    return last.expiries.filter(({ warnsAt }) => now >= warnsAt).map((expiry) => describe(expiry, now))
+      last = {
+        verifications,
+        expiries: listExpiries(verifications),
+        nameWarnings: warnOfCommonName(endpoint, primary, clients),
+      }
+    const due = last.expiries.filter(({ warnsAt }) => now >= warnsAt)
+    return [...due.map((expiry) => describe(expiry, now)), ...last.nameWarnings]
   }
 }
 

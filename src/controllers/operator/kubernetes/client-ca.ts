@@ -49,7 +49,7 @@ export function toClientTrust(
   { clientMode, clientCa }: ForClients,
 ): ClientTrust | undefined {
   if (!checksCertificate(clientMode ?? '')) return undefined
-  return { ca: clientCa?.pem, host: readClientHost(set)?.host }
+  return { ca: clientCa?.pem, host: readClientHost(set)?.host, checksHost: clientMode === 'verify-full' }
 }
 
 /** Whether the operator verifies the server with the clients' CA. Its own connection then shows whether that CA works. */

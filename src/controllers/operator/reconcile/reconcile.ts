@@ -284,6 +284,7 @@ function collectFindings(
     keptAddress,
     removed,
     adminUserId: converged?.adminUserId,
+    lacksClientHost: converged?.lacksClientHost,
     repairs: listRepairs(set, repairLog, now),
     otherUsers: converged?.otherUsers ?? set.status?.otherUsers,
     poolerAuth: set.spec.server.poolerAuth && (converged ?? set.status)?.poolerAuth,

@@ -154,6 +154,7 @@ export interface Found extends TlsStatus {
   readonly strayUsers?: readonly StrayUser[]
   readonly removed?: Removals | undefined
   readonly adminUserId?: string | undefined
+  readonly lacksClientHost?: boolean | undefined
   readonly otherUsers?: OtherUsers | undefined
   readonly repairs?: readonly RepairedUser[]
   readonly poolerAuth?: PoolerAuthStatus | undefined

@@ -80,3 +80,23 @@ test.each([
     expect(checkOf(pem, { mode }, clients)()).toHaveLength(count)
   },
 )
+
+test.each([
+  [{ commonName: 'db' }, { checksHost: true }, 1],
+  [{ commonName: 'db', altNames: 'IP:10.0.0.1' }, { checksHost: true }, 1],
+  [{ commonName: 'db.example.org' }, { checksHost: true, host: 'db.example.org' }, 1],
+  [{ commonName: 'db' }, { checksHost: true, host: 'pooler' }, 0],
+  [{ commonName: 'db' }, { checksHost: false }, 0],
+  [{ commonName: 'db' }, undefined, 0],
+  [{ commonName: 'db', altNames: 'DNS:db' }, { checksHost: true }, 0],
+  [{ altNames: 'DNS:*.example.org' }, { checksHost: true, host: 'db.example.org' }, 0],
+  [{}, { checksHost: true, host: '127.0.0.1' }, 0],
+])(
+  'a certificate with %j and the clients %j have %d warnings about a Common Name',
+  async (names, clients, count) => {
+    const { pem } = await issue({ days: [-1, 89], ...names })
+    expect(checkOf(pem, { mode: 'verify-ca', ca: pem }, clients)()).toEqual(
+      Array(count).fill(expect.stringContaining('only as its Common Name')),
+    )
+  },
+)
