@@ -55,7 +55,7 @@ export async function deployApplication(cluster: Cluster, shape: Shape, stops: S
   // Only the operator connects through it.
   const operatorNetwork = await startWire(server.endpoint.port)
   let isOperatorCutOff = false
-  const kubelet = startKubelet(cluster, server, id)
+  const kubelet = startKubelet(cluster, server, id, shape)
   const resources = createResources(id, shape, server, operatorNetwork.port)
   stops.push(async () => {
     // Deleting the namespace would cost more CPU time than the scenario.
@@ -98,6 +98,8 @@ export async function deployApplication(cluster: Cluster, shape: Shape, stops: S
       isOperatorCutOff = isCutOff
       operatorNetwork[isCutOff ? 'cut' : 'reconnect']()
     },
+    /** The manifest in Git. */
+    manifestOf: (kind: 'AccountSet' | 'Login'): Anything => resources.find((each) => each.kind === kind),
     workloadPath: pathOf(workload),
     apply,
     remove,

@@ -1,6 +1,7 @@
 /** A control plane with one build of the mint service and both controllers, and the database servers. */
 import { readFile, writeFile } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
+import { expect } from 'vitest'
 import { createClient } from '../../../../src/client/client.ts'
 import { KUBE_ORIGIN } from '../../../../src/k8s/send.ts'
 import { startRealApiServer } from '../../../support/backends/real-api-server.ts'
@@ -12,7 +13,7 @@ import { adminOf } from '../../../support/kube.ts'
 import { command } from '../../../support/processes/command.ts'
 import { startEntry } from '../../../support/processes/entry.ts'
 import { buildPlugins } from '../../../support/processes/plugins.ts'
-import { startProgram } from '../../../support/processes/program.ts'
+import { type Running, startProgram } from '../../../support/processes/program.ts'
 import { ROOT } from '../../../support/root.ts'
 import { buildRelease, LAST_RELEASE } from '../../../support/tools/releases.ts'
 import { CHANGE_FREEZE } from './change-freeze.ts'
@@ -67,6 +68,7 @@ async function startKubernetes(version: Version, stops: Stops) {
   await plane.apply(CHANGE_FREEZE)
   await succeed(plane, ['wait', '--for=condition=Established', 'crd', '--all'])
 
+  const programs: Pick<Running, 'output'>[] = [mintService]
   async function startController(name: string, serviceAccount: string, ...flags: readonly string[]) {
     const config = JSON.parse(await readFile(plane.kubeconfig, 'utf8'))
     config.users[0].user = { token: await plane.tokenOf('mintonce', serviceAccount) }
@@ -75,12 +77,12 @@ async function startKubernetes(version: Version, stops: Stops) {
     const line = [join(bin, 'mintonce'), name, `--kubeconfig=${file}`, ...flags] as const
     const controller = await startProgram(line, { ready: /"event":"started"/ })
     stops.push(controller.stop)
+    programs.push(controller)
     return controller
   }
-  const controllers = await Promise.all([
-    startController('deliver', 'mintonce-logins'),
-    startController('operator', 'mintonce-operator', '--resync=15s'),
-  ])
+  const startOperator = () => startController('operator', 'mintonce-operator', '--resync=15s')
+  let operator = startOperator()
+  await Promise.all([startController('deliver', 'mintonce-logins'), operator])
   const cache = await startWatchCache(plane)
   stops.push(cache.stop)
 
@@ -97,7 +99,15 @@ async function startKubernetes(version: Version, stops: Stops) {
     admin: adminOf(plane.adminFetch),
     mintonce,
     awaitEndOfRound: createClock(() => mintonce.list('default')),
-    readLogs: () => [mintService, ...controllers].map(({ output }) => output()).join(),
+    /** As a node drain does. Concurrent scenarios share the operator, so their restarts take turns. */
+    async restartOperator(): Promise<void> {
+      operator = operator.then(async ({ stop }) => {
+        expect(await stop('SIGTERM'), 'the exit code of the operator').toBe(0)
+        return startOperator()
+      })
+      await operator
+    },
+    readLogs: () => programs.map(({ output }) => output()).join(),
     /** Runs a command line as the cluster administrator. */
     shell: (line: string) => command('sh', ['-c', line], { cwd: plane.folder, env }),
   }

@@ -38,8 +38,9 @@ function drawPair(seed: number) {
     const init = pick(random, ['none', 'none', 'beside'] as const)
     const shape = { ...DEFAULT_SHAPE, probe, engine, init, ...first.shape, ...second.shape }
     if (first !== second && fitsShape(first, shape)) {
-      const title = `seed ${seed}: ${first.id}, then ${second.id} (${shape.engine}, ${shape.probe} probe)`
-      return [title, { seed, shape, events: [first, second] }] as const
+      const connections = pick(random, ['pool', 'pool', 'per-request'] as const)
+      const title = `seed ${seed}: ${first.id}, then ${second.id} (${shape.engine}, ${shape.probe} probe, ${connections})`
+      return [title, { seed, shape: { ...shape, connections }, events: [first, second] }] as const
     }
   }
 }

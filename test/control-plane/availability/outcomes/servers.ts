@@ -3,6 +3,7 @@ import { readFileSync, writeFileSync } from 'node:fs'
 import { startMariadb } from '../../../support/databases/mysql.ts'
 import { startPostgresql } from '../../../support/databases/postgresql.ts'
 import { HOST, runOnce } from '../../../support/databases/server.ts'
+import { createSlowDisk, type SlowDisk } from '../../../support/databases/slow-disk.ts'
 import { ADMIN_PASSWORD, type Engine } from '../site.ts'
 
 export type Server = Awaited<ReturnType<typeof startServer>>
@@ -12,7 +13,8 @@ const MAX_CONNECTIONS = 500
 
 const SETUP = {
   postgresql: {
-    start: () => startPostgresql('debian', { settings: { max_connections: MAX_CONNECTIONS } }),
+    start: (disk: SlowDisk) =>
+      startPostgresql('debian', { disk, settings: { max_connections: MAX_CONNECTIONS } }),
     admin: [
       `ALTER ROLE mintonce SUPERUSER PASSWORD '${ADMIN_PASSWORD}'`,
       `CREATE ROLE least_privilege LOGIN CREATEROLE PASSWORD '${ADMIN_PASSWORD}'`,
@@ -26,7 +28,7 @@ const SETUP = {
     ],
   },
   mariadb: {
-    start: () => startMariadb({ flags: [`--max-connections=${MAX_CONNECTIONS}`] }),
+    start: (disk: SlowDisk) => startMariadb({ disk, flags: [`--max-connections=${MAX_CONNECTIONS}`] }),
     admin: [
       `ALTER USER mintonce IDENTIFIED BY '${ADMIN_PASSWORD}'`,
       'GRANT ALL ON `shop%`.* TO mintonce WITH GRANT OPTION',
@@ -37,7 +39,9 @@ const SETUP = {
 
 export async function startServer(engine: Engine, stops: (() => Promise<unknown>)[]) {
   const { start, admin, lag } = SETUP[engine]
-  const primary = await start()
+  const disk = await createSlowDisk()
+  stops.push(disk.stop)
+  const primary = await start(disk)
   stops.push(primary.stop)
   for (const sql of admin) await primary.asAdmin(sql)
   const replica = await primary.startReplica()
@@ -57,6 +61,7 @@ export async function startServer(engine: Engine, stops: (() => Promise<unknown>
   return {
     ...primary,
     replicaPort: replica.port,
+    disk,
     runIn,
     /** On PostgreSQL, a role of the same name owns it. */
     async createDatabase(name: string): Promise<void> {

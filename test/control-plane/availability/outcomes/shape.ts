@@ -24,6 +24,8 @@ export interface Shape {
    * the `config` of the application.
    */
   readonly init: 'none' | 'beside' | 'migration' | 'config'
+  /** A `pool` always has a session. With `per-request`, as in PHP, the operator almost never sees one. */
+  readonly connections: 'pool' | 'per-request'
   readonly admin: 'superuser' | 'least-privilege'
   readonly listsReplica: boolean
   readonly verifiesTls: boolean
@@ -41,6 +43,7 @@ export const DEFAULT_SHAPE: Shape = {
   restart: true,
   reads: 'variable',
   init: 'none',
+  connections: 'pool',
   admin: 'superuser',
   listsReplica: false,
   verifiesTls: false,

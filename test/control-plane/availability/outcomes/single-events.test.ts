@@ -1,12 +1,13 @@
 /** One event at a time happens to a running application, and the checker compares the status with the truth. */
-import { afterAll, beforeAll, expect, test, vi } from 'vitest'
+import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest'
 import { IS_USUAL_RUN } from '../../../sizes.ts'
 import { codesIn, readPage, rowsOf } from '../../../support/pages/page.ts'
 import { sized } from '../../../support/soak.ts'
+import { ENGINES } from '../mistakes.ts'
 import { type Cluster, type Stops, startCluster, stopAll } from './cluster.ts'
 import { CORE_EVENTS } from './events/core-events.ts'
 import type { TeamEvent, Variant } from './events/event.ts'
-import { MORE_EVENTS } from './events/more-events.ts'
+import { MORE_EVENTS, SLOW_EVENTS } from './events/more-events.ts'
 import { describeOutcome, play, SCENARIO_TIMEOUT_MS } from './scenario.ts'
 import { DEFAULT_SHAPE, type Shape } from './shape.ts'
 
@@ -50,21 +51,29 @@ test('the manual lists only exceptions that are tested, and no core event', () =
   expect(MORE_EVENTS.map(({ id }) => id)).toEqual(expect.arrayContaining([...EXCEPTIONS.keys()]))
 })
 
+async function checkEvent(event: TeamEvent, shape: Shape): Promise<void> {
+  const outcome = await play(cluster, shape, [event])
+  const { violations, hadOutage, message, reasons, warning } = outcome
+  const description = describeOutcome(outcome)
+
+  const exception = EXCEPTIONS.get(event.id)
+  expect(
+    violations.map(({ rule }) => rule),
+    description,
+  ).toEqual(exception ? [exception] : [])
+  expect(hadOutage, description).toBe(event.causesOutage === true || event.causesOutage === shape.probe)
+  if (event.cause) expect(message).toMatch(event.cause)
+  if (event.reasons) expect(reasons, description).toEqual(event.reasons)
+  if (event.warning) expect(warning).toBe(event.warning)
+}
+
 test.concurrent.for(CASES.map((each) => [each.event.id, each.shape.engine, each.shape.probe, each] as const))(
   '%s (%s, %s probe)',
-  async ([, , , { event, shape }]) => {
-    const outcome = await play(cluster, shape, [event])
-    const { violations, hadOutage, message, reasons, warning } = outcome
-    const description = describeOutcome(outcome)
-
-    const exception = EXCEPTIONS.get(event.id)
-    expect(
-      violations.map(({ rule }) => rule),
-      description,
-    ).toEqual(exception ? [exception] : [])
-    expect(hadOutage, description).toBe(event.causesOutage === true || event.causesOutage === shape.probe)
-    if (event.cause) expect(message).toMatch(event.cause)
-    if (event.reasons) expect(reasons, description).toEqual(event.reasons)
-    if (event.warning) expect(warning).toBe(event.warning)
-  },
+  ([, , , { event, shape }]) => checkEvent(event, shape),
 )
+
+describe.skipIf(IS_USUAL_RUN).for(SLOW_EVENTS)('$id', (event) => {
+  test.concurrent.for(ENGINES)('on %s', (engine) =>
+    checkEvent(event, { ...DEFAULT_SHAPE, engine, ...event.shape }),
+  )
+})

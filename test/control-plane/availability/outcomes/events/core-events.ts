@@ -7,7 +7,13 @@ import {
   grantTableToActiveUser,
   replaceCa,
 } from './database-actions.ts'
-import type { TeamEvent } from './event.ts'
+import { RESTARTS_OPERATOR, type TeamEvent } from './event.ts'
+import {
+  applyManifests,
+  expectDoctorToReportEntry,
+  pruneLoginAndEntry,
+  restartOperatorDuring,
+} from './mintonce-actions.ts'
 import { mint, PERSON, pause, restoreAcross, revoke, rotate, rotateLeaked, TEAM } from './password-actions.ts'
 
 const DOWNTIME = { warning: 'DowntimeOnRestart', causesOutage: true } as const
@@ -30,4 +36,7 @@ export const CORE_EVENTS: readonly TeamEvent[] = [
   { id: 'hba-rule-for-one-user', shape: { engine: 'postgresql', accounts: 'two' }, actions: [admitOnlyActiveUser, awaitUnequalUsersWarning, rotate], causesOutage: 'http' },
   { id: 'flagger-with-dual-password', shape: { engine: 'mariadb', accounts: 'dualPassword', reads: 'copy' }, actions: [rotate], isSingle: 'a revocation would make it the exception leak-with-copied-secret' },
   { id: 'ca-replaced-before-server', shape: { engine: 'postgresql', verifiesTls: true }, actions: [replaceCa] },
+
+  { id: 'prune-with-brief-connections', variant: 'http', onMariadb: true, shape: { connections: 'per-request' }, actions: [pruneLoginAndEntry, expectDoctorToReportEntry, applyManifests], isSingle: 'without a Login, nothing reports the outage of another event' },
+  { id: 'leak-across-operator-restart', variant: 'http', onMariadb: true, actions: [restartOperatorDuring(rotateLeaked)], ...RESTARTS_OPERATOR },
 ]

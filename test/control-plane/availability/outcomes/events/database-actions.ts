@@ -45,3 +45,18 @@ export const cutOffOperator: Action = ({ application, onFix }) => {
   application.cutOffOperator(true)
   onFix(() => application.cutOffOperator(false))
 }
+
+const SLOW_COMMIT_MS = 2000
+
+/** Each commit on the server takes two seconds during these actions. That affects every scenario on the server. */
+export const withSlowCommits =
+  (...actions: readonly Action[]): Action =>
+  async (stage) => {
+    const { disk } = stage.application.server
+    await disk.setDelay(SLOW_COMMIT_MS)
+    try {
+      for (const action of actions) await action(stage)
+    } finally {
+      await disk.setDelay(0)
+    }
+  }

@@ -37,3 +37,7 @@ export interface TeamEvent {
   /** The reason of `Rotatable` before the event. */
   readonly warning?: string
 }
+
+export const RESTARTS_OPERATOR = {
+  isSingle: 'all scenarios share the operator, and a seed must replay alone',
+} as const

@@ -17,8 +17,19 @@ import {
   scaleTo,
   startJob,
 } from './cluster-actions.ts'
-import { admitOnlyActiveUser, awaitUnequalUsersWarning, cutOffOperator } from './database-actions.ts'
-import type { TeamEvent } from './event.ts'
+import {
+  admitOnlyActiveUser,
+  awaitUnequalUsersWarning,
+  cutOffOperator,
+  withSlowCommits,
+} from './database-actions.ts'
+import { RESTARTS_OPERATOR, type TeamEvent } from './event.ts'
+import {
+  applyManifests,
+  deleteAccountSet,
+  restartOperator,
+  restartOperatorDuring,
+} from './mintonce-actions.ts'
 import {
   awaitDegraded,
   awaitDelivered,
@@ -36,8 +47,10 @@ import {
   resyncLogin,
   revoke,
   revokeActiveAccount,
+  revokeAll,
   rotate,
   rotateLeaked,
+  TEAM,
 } from './password-actions.ts'
 
 const ROLLING = { kind: 'Deployment', strategy: 'RollingUpdate' } as const
@@ -92,6 +105,9 @@ const HARMLESS: readonly TeamEvent[] = [
   { id: 'restore-of-accounts-after-leak', onMariadb: true, actions: [completeRotation, restoreOnlyAccountsAcross(rotateLeaked, awaitDelivered), awaitDelivered], isSingle: 'it needs a finished rollout' },
   { id: 'restore-after-expiry', actions: [mint(PERSON), restoreAcross(mint(PERSON, 10), awaitExpiry(PERSON))] },
   { id: 'restore-of-deleted-secrets', actions: [mint(PERSON), restoreAcross(revoke(PERSON), deleteAccountSecrets)] },
+  { id: 'rotation-with-brief-connections', onMariadb: true, shape: { connections: 'per-request' }, actions: [changeNode({ stopSeconds: 15 }), rotate], isSingle: 'the pairs already have such clients' },
+  { id: 'rotation-across-operator-restart', onMariadb: true, actions: [restartOperatorDuring(rotate)], ...RESTARTS_OPERATOR },
+  { id: 'account-set-returns-after-operator-restart', onMariadb: true, shape: { connections: 'per-request' }, actions: [deleteAccountSet, pause(2), restartOperator, applyManifests, completeRotation], ...RESTARTS_OPERATOR },
 ]
 
 // biome-ignore format: a table
@@ -135,3 +151,10 @@ const UNDETECTABLE: readonly TeamEvent[] = [
 ]
 
 export const MORE_EVENTS = [...HARMLESS, ...HARMFUL, ...UNDETECTABLE]
+
+/** Each of these slows down a whole server, so they run after the others, one at a time on each engine. */
+// biome-ignore format: a table
+export const SLOW_EVENTS: readonly TeamEvent[] = [
+  { id: 'rotation-with-slow-commits', shape: { connections: 'per-request' }, actions: [withSlowCommits(restartOperatorDuring(completeRotation))] },
+  { id: 'revocations-with-slow-commits', actions: [mint(PERSON), mint(TEAM), withSlowCommits(revokeAll(PERSON, TEAM), awaitDelivered)] },
+]

@@ -59,6 +59,14 @@ export const revoke =
   (stage) =>
     revokeAccount(stage, name, ({ person }) => person === name)
 
+/** Revokes the passwords of these people and of the application at once, and asserts that the operator applies all of it. */
+export const revokeAll =
+  (...people: readonly string[]): Action =>
+  async (stage) => {
+    await Promise.all([rotateLeaked, ...people.map(revoke)].map((action) => action(stage)))
+    expect(await awaitApplied(stage, [...people, ...accountsOf(stage.application.shape)])).toBe(true)
+  }
+
 /** As `kubectl revoke` does. It needs users with one password each. */
 export const revokeActiveAccount: Action = (stage) => {
   const { username } = new URL(stage.application.readUri())

@@ -5,7 +5,7 @@ import type { DatabaseServer } from '../../../../support/databases/server.ts'
 import { type Anything, decode } from '../../../../support/kube.ts'
 import { repeat } from '../../../import-application.ts'
 import type { Cluster } from '../cluster.ts'
-import { LOGIN } from '../shape.ts'
+import { LOGIN, type Shape } from '../shape.ts'
 import { type Container, createContainer } from './container.ts'
 import { createNode } from './node.ts'
 import { type PodReport, toPodStatus } from './pod-status.ts'
@@ -46,11 +46,19 @@ interface Run {
   status?: Anything
 }
 
-export function startKubelet({ plane, cache }: Cluster, server: DatabaseServer, namespace: string) {
+export function startKubelet(
+  { plane, cache }: Cluster,
+  server: DatabaseServer,
+  namespace: string,
+  { connections }: Shape,
+) {
   const node = createNode()
   const runs = new Map<string, Run>()
   const readSecret = (name: string, key: string) => decode(cache.find('Secret', namespace, name)?.data?.[key])
-  const pools = createPools(server, () => ({ query: node.query, ca: readSecret(LOGIN, 'ca.crt') }))
+  const pools = createPools(server, connections, () => ({
+    query: node.query,
+    ca: readSecret(LOGIN, 'ca.crt'),
+  }))
   let nextLoginsAt = 0
   let error: unknown
 

@@ -1,6 +1,7 @@
 /** The connections of the containers to the real database. Containers with the same URI share one, to save CPU time. */
 import type { Client, ClientOptions, DatabaseServer } from '../../../../support/databases/server.ts'
 import { NO_LOGIN } from '../../../import-shop.ts'
+import type { Shape } from '../shape.ts'
 
 export type Failure = 'password' | 'privilege' | 'certificate'
 
@@ -20,6 +21,7 @@ interface Pool {
 /** `readSettings` returns the current query, and the CA if the containers verify the server. */
 export function createPools(
   server: DatabaseServer,
+  connections: Shape['connections'],
   readSettings: () => { readonly query: string; readonly ca: string },
 ) {
   const pools = new Map<string, Pool>()
@@ -44,7 +46,9 @@ export function createPools(
     try {
       const session = await connect(uri)
       pool.session?.close()
-      Object.assign(pool, { session, failure: undefined })
+      if (connections === 'per-request') session.close()
+      else pool.session = session
+      pool.failure = undefined
     } catch (error) {
       const [failure] = FAILURES.find(([, pattern]) => pattern.test(String(error))) ?? []
       if (!failure && !TERMINATED.test(String(error))) throw error
