@@ -46,12 +46,12 @@ test('import tells a wrong password from the right one through PgBouncer', async
   const app = { username: 'shop', password: newPassword() }
   await asAdministrator(server, `CREATE ROLE shop LOGIN PASSWORD '${app.password}'`)
   const { endpoint } = server
-  const admin = { username: endpoint.username, password: endpoint.password }
+  const admin = { username: endpoint.username, password: `${endpoint.password}` }
   const pgbouncer = await startPgbouncer(server, { users: [admin, app], ini: iniIgnoringOptions(server, []) })
   onTestFinished(pgbouncer.stop)
 
   const host = { host: endpoint.host, port: pgbouncer.port }
-  const check = createPasswordCheck({ endpoint, host }, endpoint.database)
+  const check = createPasswordCheck({ endpoint, host }, 'postgres')
   expect(await check(app, true)).toBe(true)
   expect(await check({ ...app, password: newPassword() }, true)).toBe(false)
 })
