@@ -4,12 +4,12 @@
  * restart, it relies on the status.
  */
 import { isDeepStrictEqual } from 'node:util'
+import { coalesce } from '../../../databases/coalesce.ts'
 import type { ReconcileOptions } from '../../../databases/database.ts'
 import { type DesiredUser, isRevoked, versionOf } from '../../../databases/desired-user.ts'
 import type { FoundUser } from '../../../databases/found-user.ts'
 import type { Drift } from '../../../k8s/crds/account-set.ts'
 import type { Plan, UserStep } from './plan-types.ts'
-import { coalesce } from './together.ts'
 
 /** A plan, together with the state from which it was made. */
 export interface Planned {
