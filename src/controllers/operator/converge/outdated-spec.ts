@@ -35,7 +35,7 @@ export async function checkSpec(
     if (step !== addition?.step) return
     const isCurrent = await asking
     if (isCurrent === false) throw new Rejection('Pending', HAS_CHANGED)
-    // Without an answer, a user that has just lost its old privileges still gets their replacement.
+    // Without an answer, a user that loses its old privileges still gets their replacement.
     if (isCurrent === undefined && !addition.followsRemoval) throw new Rejection('Pending', CANNOT_REREAD)
   }
 }
@@ -45,9 +45,10 @@ const CANNOT_REREAD = 'The operator could not read the AccountSet again. Check t
 
 /**
  * Finds the step from which the plan gives the user more than it has. On PostgreSQL, a change of the access level replaces
- * one role with another, although a lower level adds nothing and a higher one removes nothing.
+ * one role with another, although a lower level adds nothing and a higher one removes nothing. A Login's user or an adopted one keeps a
+ * privilege until its replacement may be granted, because its application would have neither in between.
  */
-function findAddition({ desired: { levelRoles = [] }, plan: { steps } }: Planned) {
+function findAddition({ desired: { levelRoles = [], rotates, adopt }, plan: { steps } }: Planned) {
   const privilegesIn = (action: UserStep['do']) =>
     steps.flatMap((step) => (step.do === action && 'privileges' in step ? step.privileges : []))
   const rankOf = (privilege: Privilege) =>
@@ -58,8 +59,7 @@ function findAddition({ desired: { levelRoles = [] }, plan: { steps } }: Planned
   const [granted, revoked] = [privilegesIn('grant'), privilegesIn('revokePrivileges')]
   if (!exceeds(granted, revoked)) return undefined
   const followsRemoval = exceeds(revoked, granted)
-  const step = steps.find(
-    (each) => each.do === 'grant' || (each.do === 'revokePrivileges' && !followsRemoval),
-  )
+  const removalWaits = !followsRemoval || rotates !== undefined || adopt === true
+  const step = steps.find((each) => each.do === 'grant' || (each.do === 'revokePrivileges' && removalWaits))
   return { step, followsRemoval }
 }
