@@ -236,6 +236,38 @@ function testOutdatedSpec(kit: Kit): void {
     expect(await listAllowed()).toEqual([[TRIES[0]], [TRIES[0]]])
   })
 
+  test.runIf(kit.engine === 'postgresql')(
+    "a Login's user keeps its role until the replacement may be granted",
+    async () => {
+      const shop = await createShop(kit, { createDatabase: true })
+      const owner = await shop.add({ access: 'owner' })
+      await shop.apply()
+      const set = await createSet(kit, { isEmpty: true, open: () => shop.open() })
+      const [before, after] = [`${set.name}_before`, `${set.name}_after`]
+      await kit.asAdmin(
+        `CREATE ROLE ${before}; CREATE ROLE ${after}; GRANT ${before}, ${after} TO mintonce WITH ADMIN OPTION`,
+      )
+      await (
+        await shop.enter(owner)
+      ).query(`CREATE TABLE orders (total INT); GRANT SELECT ON orders TO ${before}, ${after};
+      GRANT CONNECT ON DATABASE ${shop.name} TO ${before}, ${after}; GRANT DELETE ON orders TO ${after}`)
+      const entry = { name: 'app', username: set.username, deliverTo: 'shop/app', users: 1 } as const
+      set.edit({ accounts: [{ ...entry, memberOf: [before] }] })
+      await set.settle()
+      const { password } = await set.mint()
+      const listAllowed = async () =>
+        allowedOf(await kit.connect(set.username, password, { database: shop.name }), TRIES)
+
+      set.edit({ accounts: [{ ...entry, memberOf: [after] }] })
+      const outdated = set.watched()
+      set.edit({ teams: [{ name: 'analysts', maxTTL: '8h', access: 'read' }] })
+      await set.reconcile(outdated)
+      expect(await listAllowed()).toEqual([TRIES[0]])
+      await set.settle()
+      expect(await listAllowed()).toEqual(TRIES)
+    },
+  )
+
   test('going from write to read does not reread the AccountSet', async () => {
     const { set, setAccess, listAllowed } = await createSetWith('write')
     setAccess('read')
