@@ -1,5 +1,5 @@
 /** The operator reports each write that undoes somebody else's change, and no other. */
-import { describe, expect, test } from 'vitest'
+import { describe, expect, test, vi } from 'vitest'
 import { isAlive } from '../../support/databases/logins.ts'
 import { newPassword } from '../../support/databases/server.ts'
 import { allowedOf, createShop, superuserOf } from './access-kit.ts'
@@ -267,6 +267,24 @@ function testOutdatedSpec(kit: Kit): void {
       expect(await listAllowed()).toEqual(TRIES)
     },
   )
+
+  test('a revocation does not wait for a reread that hangs, and nothing is granted without it', async () => {
+    const { set, setAccess, listAllowed } = await createSetWith('read')
+    const revocation = new AbortController()
+    const hanging = vi.spyOn(set.services.cluster, 'getSet').mockImplementation(() => {
+      revocation.abort()
+      return new Promise(() => undefined)
+    })
+    setAccess('write')
+    await set.reconcile({ ...set.watched(), revocationWaiting: revocation.signal })
+    // After the time limit, the message would blame the Kubernetes API.
+    expect(set.user('app').message).toContain('has just changed')
+    expect(await listAllowed()).toEqual([[TRIES[0]], [TRIES[0]]])
+
+    hanging.mockRestore()
+    await set.settle()
+    expect(await listAllowed()).toEqual([TRIES, TRIES])
+  })
 
   test('going from write to read does not reread the AccountSet', async () => {
     const { set, setAccess, listAllowed } = await createSetWith('write')

@@ -40,7 +40,7 @@ export async function checkSpec(
   }
 }
 
-const HAS_CHANGED = 'The AccountSet has just changed.'
+const HAS_CHANGED = 'The AccountSet or one of its passwords has just changed.'
 const CANNOT_REREAD = 'The operator could not read the AccountSet again. Check the Kubernetes API.'
 
 /**
