@@ -64,6 +64,8 @@ skip_inherited() {
 
 # Only pg_restore prints COMMIT, as its last statement, so an incomplete archive ends in a rollback.
 {
+  # The list has the encoding of the dump.
+  pg_restore --use-list=/dev/null --file=- "$archive" | grep '^SET client_encoding'
   cat "$(dirname "$0")/postgresql.sql"
   pg_restore --single-transaction --clean --if-exists --use-list="$work/list" --file=- "$@" "$archive" | skip_inherited
 } | sql --set=has_privileges="$has_privileges" --set=list="$work/list" >/dev/null

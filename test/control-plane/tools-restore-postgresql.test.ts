@@ -207,6 +207,15 @@ describe.each(['debian', 'conda-forge'] as const)('PostgreSQL from %s', (source)
     expect(await readState()).toEqual(truncated)
   })
 
+  test('restores a dump in another encoding', async () => {
+    const { run } = await openShop('CREATE TABLE "bücher" AS SELECT 1 AS id;')
+    await run(codeOf('#tools-pg-dump').replace('pg_dump', 'pg_dump --encoding=LATIN1'))
+    const dumped = await readState()
+    await sql('UPDATE shop."bücher" SET id = 2')
+    await run(codeOf('#tools-pg-restore'))
+    expect(await readState()).toEqual(dumped)
+  })
+
   test('changes nothing if the archive ends early', async () => {
     const laptop = await dumpAndChange()
     await writeFile(laptop.file, (await readFile(laptop.file)).subarray(0, -40))
