@@ -24,7 +24,7 @@ export const MYSQL_REMEDIES: readonly Remedy[] = [
   },
   {
     title: 'the admin user loses CREATE USER just after the operator has checked it',
-    printedBy: 'mysql/alter-user.ts applyChange',
+    printedBy: 'mysql/alter-user.ts alter',
     says: 'Otherwise run',
     // An open session of MariaDB keeps its global privileges.
     only: 'mysql',

@@ -29,6 +29,12 @@ const WITHOUT_ROW = [
     'reconcile/strays.ts describeForeign',
     'account-sets/unlisted-users.ts runs it, for a name at another host',
   ],
+  ['reconcile/strays.ts listAbandoned', 'account-sets/unlisted-users.ts runs it, for a retired application'],
+  [
+    'postgresql/create-database.ts adviseCreation',
+    'account-sets/access.ts runs it, after the database was dropped',
+  ],
+  ['mysql/access.ts adviseCreation', 'account-sets/access.ts runs it, after the database was dropped'],
   ['mysql/read-users.ts readPasswords', 'account-sets/dual-password.ts runs it, with a password filled in'],
 ] as const
 
