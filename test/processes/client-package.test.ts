@@ -465,7 +465,7 @@ describe('in a browser', () => {
     const element = { textContent: null }
     await expectOneMint(() => show(TOKEN, element))
     expect(element.textContent).toMatch(PASSWORD)
-    expect(asked).toEqual([`${served.origin}${CREDENTIAL}/mint`])
+    expect(asked).toEqual([`${served.origin}${CREDENTIAL}/mint?fieldValidation=Strict`])
   })
 
   test('other origins get no CORS headers', async () => {

@@ -63,7 +63,7 @@ async function expectFailure(story: Story, title: string, url: RegExp, fault: Fa
     const response = await fetch(request)
     const body = await response.text()
     if (!request.url.includes('postgres-orders')) seen.push(...(body.match(/(?<="password":")[^"]+/) ?? []))
-    const changed = url.test(request.url) ? fault(body, seen) : body
+    const changed = url.test(new URL(request.url).pathname) ? fault(body, seen) : body
     return new Response(changed, { status: changed ? response.status : 500 })
   }
   const lines: string[] = []
@@ -124,18 +124,18 @@ describe('mintonce demo --platform', () => {
   })
 
   test('shows the curl command and response for reading, minting, a conflict, a denial, revoking and syncing', () => {
-    const calls = [...run.stdout.matchAll(/\$ curl [\s\S]*?tenant-acme(\/\S*)\n\n +HTTP\/1\.1 (.*)/g)]
+    const calls = [...run.stdout.matchAll(/\$ curl [\s\S]*?tenant-acme(\/[^\s']*)'?\n\n +HTTP\/1\.1 (.*)/g)]
     expect(calls.map(([, path, status]) => `${path} ${status}`)).toEqual([
       '/credentials/orders.web 200 OK',
-      '/credentials/orders.web/mint 201 Created',
+      '/credentials/orders.web/mint?fieldValidation=Strict 201 Created',
       '/credentials/orders.web 200 OK',
-      '/credentials/orders.web/mint 201 Created',
-      '/credentials/orders.web/mint 409 Conflict',
-      '/credentials/orders.web/mint 403 Forbidden',
-      '/credentials/orders.web/revoke 201 Created',
+      '/credentials/orders.web/mint?fieldValidation=Strict 201 Created',
+      '/credentials/orders.web/mint?fieldValidation=Strict 409 Conflict',
+      '/credentials/orders.web/mint?fieldValidation=Strict 403 Forbidden',
+      '/credentials/orders.web/revoke?fieldValidation=Strict 201 Created',
       '/helmreleases/postgres-ledger/sync 200 OK',
       '/credentials/postgres-ledger.web 200 OK',
-      '/credentials/postgres-ledger.web/mint 201 Created',
+      '/credentials/postgres-ledger.web/mint?fieldValidation=Strict 201 Created',
     ])
   })
 })
