@@ -45,7 +45,7 @@ test('docs/reference/permissions.md lists every permission that the overlay keep
   )
   const expected = [
     ...listed,
-    'mintonce-operator get namespaces kube-system',
+    'mintonce-operator get namespaces ',
     'mintonce-operator get logins ',
   ]
   expect(bindingsIn(confined).flatMap(listPermissions).toSorted()).toEqual(expected.toSorted())

@@ -31,6 +31,6 @@ test('with --server, it mints and confirms in two requests on one connection, wi
 
   const result = await ended(spawn(process.execPath, args, { cwd, env: { PATH: cwd } }))
   expect(result).toEqual({ code: 0, stdout: 'hunter2\n', stderr: '' })
-  expect(received.map((each) => basename(each.url))).toEqual(['mint', 'web'])
+  expect(received.map((each) => basename(each.url))).toEqual(['mint?fieldValidation=Strict', 'web'])
   expect(connections).toBe(1)
 })
