@@ -5,7 +5,7 @@ import { expect, onTestFinished } from 'vitest'
 export const PATIENCE_MS = 90_000
 
 /** Matches a mint request, but not the dry run with which the page checks a permission. */
-export const MINT = /\/mint$/
+export const MINT = /\/mint\?fieldValidation=Strict$/
 
 export type Visit = Awaited<ReturnType<typeof startVisit>>
 
