@@ -175,8 +175,12 @@ async function expectIdle(...operators: readonly Operator[]): Promise<void> {
         site.engine,
       )
       .toEqual([])
-    for (const set of site.sets)
-      expect.soft(factsIn(await readSet(site, set.metadata.name))).toEqual(factsIn(set))
+    for (const set of site.sets) {
+      const { name } = set.metadata
+      // Only today's operator reports the lost database in the condition.
+      const own = name === 'lost' ? { conditions: expect.any(Array) } : {}
+      expect.soft(factsIn(await readSet(site, name))).toEqual({ ...factsIn(set), ...own })
+    }
   })
   for (const { writes } of operators) expect(writes().filter((call) => call.includes('/secrets'))).toEqual([])
 }
@@ -201,6 +205,9 @@ function checkIdleTakeover(): void {
       const readWarnings = (set: string) => async () =>
         String((await readSet(site, set)).status.users[0].warnings)
       await expect.poll(readWarnings('lost'), SOON).toMatch(/lost_database/)
+      await expect
+        .poll(async () => (await readSet(site, 'lost')).status.conditions, SOON)
+        .toMatchObject([{ status: 'False', reason: 'NotPrepared' }])
       if (site.engine === 'postgresql') await expect.poll(readWarnings('orders'), SOON).toMatch(/shop_read/)
     })
     await expectIdle(today)
