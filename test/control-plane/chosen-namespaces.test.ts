@@ -43,11 +43,7 @@ test('docs/reference/permissions.md lists every permission that the overlay keep
   const listed = rows.map(
     ([verbs, resource, object]) => `mintonce ${codesIn(verbs)} ${codesIn(resource)} ${codesIn(object)}`,
   )
-  const expected = [
-    ...listed,
-    'mintonce-operator get namespaces ',
-    'mintonce-operator get logins ',
-  ]
+  const expected = [...listed, 'mintonce-operator get namespaces ', 'mintonce-operator get logins ']
   expect(bindingsIn(confined).flatMap(listPermissions).toSorted()).toEqual(expected.toSorted())
 })
 

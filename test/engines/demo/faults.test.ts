@@ -33,7 +33,7 @@ async function openDemo() {
       async (request) => {
         if (!request.url.endsWith('/revoke?fieldValidation=Strict')) return fetch(request)
         await instead?.()
-        const response = await fetch(new Request(`${request.url}?dryRun=All`, request))
+        const response = await fetch(new Request(`${request.url}&dryRun=All`, request))
         const body = Object(await response.json())
         return Response.json(
           { ...body, status: { ...body.status, applied: true } },
