@@ -59,3 +59,6 @@ export function listCredentials(
     username: `${username || name}${dualPassword ? '' : suffix}`,
   }))
 }
+
+/** The remedy for a username that cannot be used. The CRD rejects a change of it, even if the entry has no user yet. */
+export const CHANGE_USERNAME = 'replace the entry with one that has another name and another username'

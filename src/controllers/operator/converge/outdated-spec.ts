@@ -2,12 +2,35 @@
  * Keeps an operator whose watch is behind from applying an outdated spec, after another operator has applied a newer one. It
  * rereads the AccountSet for a plan that adds a privilege or seems to be a repair. The retry reads the current spec.
  */
-import { timeLimit, whenAborted } from '../../../core/time-limit.ts'
+import { sleep, timeLimit, whenAborted } from '../../../core/time-limit.ts'
+import { coalesce } from '../../../databases/coalesce.ts'
+import type { ReconcileOptions } from '../../../databases/database.ts'
 import { isRevoked } from '../../../databases/desired-user.ts'
 import { Rejection } from '../../../databases/errors.ts'
 import type { Privilege } from '../../../databases/privilege.ts'
 import type { UserStep } from './plan-types.ts'
 import type { Planned, RepairTracker } from './repairs.ts'
+
+/** Long enough for a healthy API server, so that a stream of revocations does not keep new users from their privileges. */
+const GIVE_WAY_MS = 250
+
+/** Resolves to false if the spec has changed or a revocation cannot wait for the answer, and to undefined if the call fails. */
+export type SpecReread = () => Promise<boolean | undefined>
+
+/** The users of a sweep that ask at the same time share one call. */
+export function createSpecReread({
+  observer,
+  revocationWaiting = new AbortController().signal,
+}: ReconcileOptions): SpecReread {
+  async function giveWay(): Promise<false> {
+    if (!revocationWaiting.aborted) await whenAborted(revocationWaiting).catch(() => undefined)
+    await sleep(GIVE_WAY_MS)
+    return false
+  }
+  return coalesce<void, boolean | undefined>(async () =>
+    observer ? Promise.race([observer.isSpecCurrent(), giveWay()]) : true,
+  )
+}
 
 /** Call this before each step of a plan. It throws a `Rejection` if the step must not run. */
 export type StepCheck = (step: UserStep) => Promise<void>
@@ -17,7 +40,7 @@ export type StepCheck = (step: UserStep) => Promise<void>
  * if no step may run.
  */
 export async function checkSpec(
-  repairs: RepairTracker,
+  { repairs, isSpecCurrent }: { readonly repairs: RepairTracker; readonly isSpecCurrent: SpecReread },
   planned: Planned,
   milliseconds: number,
 ): Promise<StepCheck> {
@@ -27,7 +50,7 @@ export async function checkSpec(
 
   const limit = timeLimit(milliseconds)
   const timeout = whenAborted(limit.signal).catch(() => undefined)
-  const asking = Promise.race([repairs.isSpecCurrent(), timeout]).finally(limit.clear)
+  const asking = Promise.race([isSpecCurrent(), timeout]).finally(limit.clear)
   // The other operator's work looks like drift. Undoing it could take a privilege from a running application.
   if (isRepair && (await asking) === false) throw new Rejection('Pending', HAS_CHANGED)
 
@@ -45,8 +68,8 @@ const CANNOT_REREAD = 'The operator could not read the AccountSet again. Check t
 
 /**
  * Finds the step from which the plan gives the user more than it has. On PostgreSQL, a change of the access level replaces
- * one role with another, although a lower level adds nothing and a higher one removes nothing. A Login's user or an adopted one keeps a
- * privilege until its replacement may be granted, because its application would have neither in between.
+ * one role with another, although a lower level adds nothing and a higher one removes nothing. A Login's user or an adopted
+ * one keeps a privilege until its replacement may be granted, because its application would have neither in between.
  */
 function findAddition({ desired: { levelRoles = [], rotates, adopt }, plan: { steps } }: Planned) {
   const privilegesIn = (action: UserStep['do']) =>

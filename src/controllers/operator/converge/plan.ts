@@ -4,12 +4,14 @@
  * revocation, record the end date, update TLS, set the privileges, copy the settings, set the password. A revoked or
  * ineligible user skips the last five, except that an administrator still loses the privileges that its entry has dropped.
  */
+
 import { isDeepStrictEqual } from 'node:util'
-import { parseTimestamp } from '../../../core/text.ts'
+import { capitalize, parseTimestamp } from '../../../core/text.ts'
 import { type DesiredPassword, isRevoked, passwordsOf } from '../../../databases/desired-user.ts'
 import type { FoundUser } from '../../../databases/found-user.ts'
 import { findUsernameProblem, SERVERS } from '../../../databases/index.ts'
 import { type OwnershipMarker, withoutPassword } from '../../../databases/ownership-marker.ts'
+import { CHANGE_USERNAME } from '../../../k8s/crds/account-set.ts'
 import { withoutUsedCheckpoint } from './checkpoint.ts'
 import { planDualPasswords, planDualRevoke } from './dual-password.ts'
 import { planEndDate } from './end-date.ts'
@@ -181,8 +183,7 @@ function planWithdrawal(
 
 type Ineligibility = NonNullable<FoundUser['ineligibility']>
 
-/** The CRD rejects a change of an entry's username, even if the entry has no user yet. */
-const REPLACE_ENTRY = 'Replace the entry with one that has another name and another username'
+const REPLACE_ENTRY = capitalize(CHANGE_USERNAME)
 
 const NOT_ADOPTED: Readonly<Record<Ineligibility, string>> = {
   superuser: `can administer the server, and the operator never adopts such a user. ${REPLACE_ENTRY}.`,

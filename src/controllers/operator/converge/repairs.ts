@@ -4,22 +4,11 @@
  * restart, it relies on the status.
  */
 import { isDeepStrictEqual } from 'node:util'
-import { sleep, whenAborted } from '../../../core/time-limit.ts'
-import { coalesce } from '../../../databases/coalesce.ts'
 import type { ReconcileOptions } from '../../../databases/database.ts'
 import { type DesiredUser, isRevoked, versionOf } from '../../../databases/desired-user.ts'
 import type { FoundUser } from '../../../databases/found-user.ts'
 import type { Drift } from '../../../k8s/crds/account-set.ts'
 import type { Plan, UserStep } from './plan-types.ts'
-
-/** Long enough for a healthy API server, so that a stream of revocations does not keep new users from their privileges. */
-const GIVE_WAY_MS = 250
-
-async function giveWayTo(revocationWaiting = new AbortController().signal): Promise<false> {
-  if (!revocationWaiting.aborted) await whenAborted(revocationWaiting).catch(() => undefined)
-  await sleep(GIVE_WAY_MS)
-  return false
-}
 
 /** A plan, together with the state from which it was made. */
 export interface Planned {
@@ -48,11 +37,7 @@ const privilegesOf = ({
 })
 
 /** Creates the tracker that maintains the baselines during a sweep, and reports repairs to the `observer`. */
-export function trackRepairs({
-  observer,
-  generation,
-  revocationWaiting,
-}: Pick<ReconcileOptions, 'observer' | 'generation' | 'revocationWaiting'>) {
+export function trackRepairs({ observer, generation }: Pick<ReconcileOptions, 'observer' | 'generation'>) {
   const baselineOf = ({ username }: DesiredUser) => observer?.baselines.get(username)
   // The version of the user's Secrets that the status shows as applied. It is ignored after `spec.server` has changed.
   const appliedVersionOf = (user: DesiredUser) => (observer?.trustsStatus ? user.appliedVersion : undefined)
@@ -98,11 +83,6 @@ export function trackRepairs({
     hasExisted,
 
     isRepair: (planned: Planned): boolean => findDrift(planned) !== undefined,
-
-    /** See `Observer`. The users that ask at the same time share one call. False if a revocation cannot wait for it. */
-    isSpecCurrent: coalesce<void, boolean | undefined>(async () =>
-      observer ? Promise.race([observer.isSpecCurrent(), giveWayTo(revocationWaiting)]) : true,
-    ),
 
     /**
      * Reports a repair if the step is one. Call it after each successful step. A plan is reported only once, at its first

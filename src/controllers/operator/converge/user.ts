@@ -115,7 +115,7 @@ async function runRounds(sweep: Sweep, latest: Latest, mutex: Mutex): Promise<Sw
       return { ...latest, plan: next, rejection: privilegesRejection }
     }
 
-    const checkStep = await checkSpec(sweep.repairs, planned, REREAD_MS)
+    const checkStep = await checkSpec(sweep, planned, REREAD_MS)
 
     try {
       if (next.isForPrivileges && ++privilegesRounds > 2)

@@ -1,8 +1,10 @@
 /** Matches `spec.accounts` with their Secrets, one item per Credential. Teams are in `teams/`. */
+
 import { SECRET_SUFFIX } from '../../../credentials/naming.ts'
 import {
   type AccountSet,
   type AccountSpec,
+  CHANGE_USERNAME,
   DUAL_PASSWORD,
   listCredentials,
   type UserStatus,
@@ -72,8 +74,6 @@ export interface MatchInput {
   readonly findUsernameProblem: (username: string) => string | undefined
 }
 
-const REPLACE_ENTRY = 'replace the entry with one that has another name and another username'
-
 export function match({ set, secrets, forClients, findUsernameProblem }: MatchInput): readonly Item[] {
   const unmatched = new Map(secrets.map((secret) => [secret.credential, secret]))
   const items = new Map<string, Item>()
@@ -87,7 +87,7 @@ export function match({ set, secrets, forClients, findUsernameProblem }: MatchIn
     const declaration = declare(set, account, username, forClients)
     const listed: Listed = { is: 'listed', credential, username, account, declaration, secret }
     const problem = secret ? undefined : findUsernameProblem(username)
-    const rejection = problem && `the username ${JSON.stringify(username)} ${problem}: ${REPLACE_ENTRY}`
+    const rejection = problem && `the username ${JSON.stringify(username)} ${problem}: ${CHANGE_USERNAME}`
     items.set(credential, rejection ? toRejected(listed, 'Failed', rejection) : listed)
   }
   for (const credential of [...unmatched.keys()].sort()) {
@@ -148,7 +148,7 @@ function rejectDuplicates(items: readonly Item[]): readonly Item[] {
           'Pending',
           `${taken}, which has left the list: this account starts when that one is revoked`,
         )
-      : toRejected(item, 'Failed', `${taken}: ${REPLACE_ENTRY}`)
+      : toRejected(item, 'Failed', `${taken}: ${CHANGE_USERNAME}`)
   })
 }
 
