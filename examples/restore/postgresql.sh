@@ -43,11 +43,14 @@ pg_restore --list --verbose "$archive" | awk '
   /^[0-9]/ { decide(); entry = what = $0; needs = ""; sub(/^[0-9]+; [0-9]+ [0-9]+ /, "", what) }
   END { decide() }
 ' "$work/schemas" - >"$work/list"
-# 1259 is the OID of pg_class. Without a definition, the rows were left out above, and nothing would be restored.
-grep -q '^[0-9]*; 1259 ' "$work/list" || {
-  echo 'the dump defines no tables: create it without --data-only' >&2
+fail() {
+  echo "$1" >&2
   exit 1
 }
+lists() { grep -Eq "^[0-9]+; $1 " "$work/list"; }
+# 1259 is the OID of pg_class. Without a definition, the rows were left out above, and nothing would be restored.
+lists 1259 || fail 'the dump defines no tables: create it without --data-only'
+! lists '[0-9 ]+ BLOB' || lists '[0-9 ]+ BLOBS' || fail 'the dump omits the contents of its large objects: create it without --section'
 
 # pg_restore tries to drop the constraints that a partition inherits, which fails. They go with the table anyway.
 sql >"$work/inherited" <<'SQL'

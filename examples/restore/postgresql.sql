@@ -54,6 +54,12 @@ SELECT pg_temp.fail(format('the dump omits the rows of %s. Use a dump that has t
 FROM tables JOIN dropped USING (oid) LEFT JOIN dumped ON entry = 'TABLE DATA ' || name
 WHERE entry IS NULL AND pg_relation_size(oid) > 0 HAVING count(*) > 0;
 
+-- A sequence whose value the dump omits keeps its current one. It would otherwise repeat the ids of restored rows.
+CREATE TEMP TABLE kept_values AS
+  SELECT format('SELECT setval(%L, %s)', format('%I.%I', schemaname, sequencename), last_value) AS establish
+  FROM pg_sequences, translate(schemaname || ' ' || sequencename, E'\r\n', '  ') AS name
+  WHERE last_value IS NOT NULL AND 'SEQUENCE ' || name IN (TABLE dumped) AND 'SEQUENCE SET ' || name NOT IN (TABLE dumped);
+
 -- Each row is one fact about an object, with the statements that establish and remove it. Steps run in order.
 CREATE TEMP VIEW facts AS
   SELECT step, kind || name AS object, format('ALTER %s %s OWNER TO %s', kind, name, owner::regrole) AS establish,
@@ -114,7 +120,7 @@ DECLARE
   current_step integer;
   fact record;
 BEGIN
-  FOR fact IN TABLE default_grants LOOP EXECUTE fact.establish; END LOOP;
+  FOR fact IN SELECT establish FROM default_grants UNION ALL TABLE kept_values LOOP EXECUTE fact.establish; END LOOP;
   FOR current_step IN 1..10 LOOP
     FOR fact IN
       SELECT establish, remove FROM facts JOIN old_objects USING (object) WHERE step = current_step AND remove IS NOT NULL

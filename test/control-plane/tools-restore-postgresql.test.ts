@@ -207,6 +207,30 @@ describe.each(['debian', 'conda-forge'] as const)('PostgreSQL from %s', (source)
     expect(await readState()).toEqual(truncated)
   })
 
+  test('a sequence whose value the dump omits keeps its current one', async () => {
+    const { run } = await openShop()
+    await run(codeOf('#tools-pg-dump').replace('pg_dump', "pg_dump --exclude-table-data='shop.*_seq'"))
+    await sql(NEW_ROWS)
+    await run(codeOf('#tools-pg-restore'))
+    expect((await readState()).rows).toEqual(
+      expect.arrayContaining([
+        "SELECT pg_catalog.setval('shop.customers_id_seq', 2, true);",
+        "SELECT pg_catalog.setval('shop.ledger_id_seq', 1, true);",
+      ]),
+    )
+  })
+
+  test('a dump without the data section does not empty a large object', async () => {
+    const { attempt, run } = await openShop(
+      `${LOGO} TRUNCATE customers, ledger, visits, "Two words"."no key";`,
+    )
+    await run(codeOf('#tools-pg-dump').replace('pg_dump', 'pg_dump --section=pre-data --section=post-data'))
+    // Since PostgreSQL 17, such a dump does not mention large objects, and the restore succeeds.
+    await attempt(codeOf('#tools-pg-restore'))
+    const all = await succeed(join(bin, 'pg_dump'), ['app'], { env: connection() })
+    expect(all).toContain(Buffer.from('a logo').toString('hex'))
+  })
+
   test('restores a dump in another encoding', async () => {
     const { run } = await openShop('CREATE TABLE "bücher" AS SELECT 1 AS id;')
     await run(codeOf('#tools-pg-dump').replace('pg_dump', 'pg_dump --encoding=LATIN1'))
