@@ -193,6 +193,7 @@ const TABLE: Readonly<Record<string, readonly Row[]>> = {
     ['has variables', { ...deployment(TAKES_ALL), ...NO_RESTART }, 'NoRestart warns'],
     ['has a subPath', { ...deployment(mounted({}, { subPath: 'username' }, { subPath: 'password' })), ...NO_RESTART }, 'NoRestart warns'],
     ['has variables and one account', { ...deployment(TAKES_ALL), ...NO_RESTART, ...ONE }, 'NoRestart blocks', 'cannot log in'],
+    ['has those in a bare pod', { ...a('Pod', TAKES_ALL), ...NO_RESTART, ...ONE }, 'NoRestart blocks'],
     ['has those, but no pod', { ...deployment(TAKES_ALL, { replicas: 0 }), ...NO_RESTART, ...ONE }, 'NoRestart warns'],
     ['rereads a file', { ...deployment(mounted({}, {}), { paused: true }), ...NO_RESTART }, ''],
     ['has Reloader', { ...a('Deployment', TAKES_ALL, { metadata: { annotations: { 'reloader.stakater.com/auto': 'true' } } }), ...NO_RESTART }, ''],

@@ -1,5 +1,6 @@
 /** With `restart: false`: the pods for which the old password outlasts the overlap. */
 import { expect, test } from 'vitest'
+import { PASSWORD_MANAGER } from '../../../../src/controllers/logins/consumers/old-pods.ts'
 import type { SecretRead } from '../../../../src/controllers/logins/consumers/reads.ts'
 import { toTimestamp } from '../../../../src/core/text.ts'
 import {
@@ -25,6 +26,17 @@ const pod = (...reads: readonly SecretRead[]) => ({
 const delivered = (at: number) => ({
   secret: secretOf('b1', { at: toTimestamp(at), revision: 2, isRolling: true, retiring: [ref('a1')] }),
 })
+/** A pod that was created this long after the Secret was written, and has started a second after that write. */
+function replacement(afterMs: number) {
+  const writtenAt = NOW - HOUR_MS
+  const { secret } = delivered(writtenAt)
+  const managedFields = [{ manager: PASSWORD_MANAGER, time: toTimestamp(writtenAt) }]
+  const reads = [{ ...VARIABLE, startedAt: writtenAt + 1000 }]
+  return {
+    secret: { ...secret, metadata: { ...secret.metadata, managedFields } },
+    consumers: [consumer('pod', '', { reads, createdAt: writtenAt + afterMs })],
+  }
+}
 const SPEC = { restart: false, overlapSeconds: 0 }
 const WAITS = 'WaitingForPods'
 const REVOKES = 'revoke a'
@@ -36,6 +48,8 @@ test.for<[string, Given, string]>([
   ['only mounts the Secret', pod(FILE), REVOKES],
   ['has only another key in a variable', pod({ ...VARIABLE, keys: ['host'] }, FILE), REVOKES],
   ['has restarted its container since', pod({ ...VARIABLE, startedAt: NOW }), REVOKES],
+  ['was replaced at once, as by Reloader', replacement(0), REVOKES],
+  ['was still starting at the delivery', replacement(-1000), WAITS],
   ['is waiting to restart it', pod({ keys: ['password'] }), REVOKES],
   ['may have started it without reporting that yet', { ...pod({ keys: ['password'] }), ...delivered(NOW - 2000) }, WAITS],
   ['has only run a migration', pod(INIT), REVOKES],
