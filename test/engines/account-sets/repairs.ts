@@ -237,7 +237,7 @@ function testOutdatedSpec(kit: Kit): void {
   })
 
   test.runIf(kit.engine === 'postgresql')(
-    "a Login's user keeps its role until the replacement may be granted",
+    'an entry keeps its role until the replacement may be granted',
     async () => {
       const shop = await createShop(kit, { createDatabase: true })
       const owner = await shop.add({ access: 'owner' })
@@ -251,7 +251,7 @@ function testOutdatedSpec(kit: Kit): void {
         await shop.enter(owner)
       ).query(`CREATE TABLE orders (total INT); GRANT SELECT ON orders TO ${before}, ${after};
       GRANT CONNECT ON DATABASE ${shop.name} TO ${before}, ${after}; GRANT DELETE ON orders TO ${after}`)
-      const entry = { name: 'app', username: set.username, deliverTo: 'shop/app', users: 1 } as const
+      const entry = { name: 'app', username: set.username }
       set.edit({ accounts: [{ ...entry, memberOf: [before] }] })
       await set.settle()
       const { password } = await set.mint()

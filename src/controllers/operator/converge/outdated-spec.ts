@@ -68,10 +68,10 @@ const CANNOT_REREAD = 'The operator could not read the AccountSet again. Check t
 
 /**
  * Finds the step from which the plan gives the user more than it has. On PostgreSQL, a change of the access level replaces
- * one role with another, although a lower level adds nothing and a higher one removes nothing. A Login's user or an adopted
- * one keeps a privilege until its replacement may be granted, because its application would have neither in between.
+ * one role with another, although a lower level adds nothing and a higher one removes nothing. Unlike a team member, an entry
+ * keeps a privilege until its replacement may be granted, because an application would have neither in between.
  */
-function findAddition({ desired: { levelRoles = [], rotates, adopt }, plan: { steps } }: Planned) {
+function findAddition({ desired: { levelRoles = [], identity }, plan: { steps } }: Planned) {
   const privilegesIn = (action: UserStep['do']) =>
     steps.flatMap((step) => (step.do === action && 'privileges' in step ? step.privileges : []))
   const rankOf = (privilege: Privilege) =>
@@ -82,7 +82,7 @@ function findAddition({ desired: { levelRoles = [], rotates, adopt }, plan: { st
   const [granted, revoked] = [privilegesIn('grant'), privilegesIn('revokePrivileges')]
   if (!exceeds(granted, revoked)) return undefined
   const followsRemoval = exceeds(revoked, granted)
-  const removalWaits = !followsRemoval || rotates !== undefined || adopt === true
+  const removalWaits = !followsRemoval || identity === undefined
   const step = steps.find((each) => each.do === 'grant' || (each.do === 'revokePrivileges' && removalWaits))
   return { step, followsRemoval }
 }
