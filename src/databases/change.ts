@@ -11,9 +11,10 @@ export type Change =
   | { readonly do: 'create'; readonly marker: OwnershipMarker; readonly tlsRequirement?: TlsRequirement }
   /**
    * Locks the user with a minimal statement that no password policy can reject. Applies to every host, or only to '%'
-   * with `sparesOtherHosts`.
+   * with `sparesOtherHosts`. With `skipsFlush`, PostgreSQL does not wait for the disk. The revocation's next commit makes the
+   * lock durable, and a revocation that a crash interrupts starts again.
    */
-  | { readonly do: 'lock'; readonly sparesOtherHosts?: true }
+  | { readonly do: 'lock'; readonly sparesOtherHosts?: true; readonly skipsFlush?: true }
   /** Removes the user's password. The user stays locked. */
   | { readonly do: 'removePassword'; readonly marker: OwnershipMarker }
   /** Exempts the user from the server's default password lifetime. */

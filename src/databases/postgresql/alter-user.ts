@@ -21,7 +21,10 @@ function statementsOf(user: string, change: Change): readonly string[] {
     case 'create':
       return [`CREATE ROLE ${user} NOLOGIN`]
     case 'lock':
-      return [`ALTER ROLE ${user} NOLOGIN`]
+      return [
+        `ALTER ROLE ${user} NOLOGIN`,
+        ...(change.skipsFlush ? ['SET LOCAL synchronous_commit = off'] : []),
+      ]
     case 'removePassword':
       return [`ALTER ROLE ${user} NOLOGIN PASSWORD NULL`]
     case 'writeMarker':

@@ -48,6 +48,23 @@ export function testSlowCommits(kit: Kit, findPort: FindPort, disk: () => SlowDi
     expect([await admitsAny(), await hasSessions()]).toEqual([false, false])
   })
 
+  test('a sweep terminates every session, and then gives way to a newer revocation', async () => {
+    const database = kit.open({ port: await findPort(), tls: { mode: 'disable' } })
+    const { users, hasSessions, admitsAny } = await createUsers(kit, database, 6)
+    for (const user of users) user.revoke()
+    await disk().setDelay(COMMIT_MS)
+    onTestFinished(() => disk().setDelay(0))
+
+    const results = await sweep(database, users, { revocationWaiting: AbortSignal.abort() })
+    const postponed = { state: 'Pending', message: expect.stringContaining('a newer revocation goes first') }
+    expect(results).toMatchObject(users.map(() => postponed))
+    expect(await admitsAny()).toBe(false)
+    await expect.poll(hasSessions).toBe(false)
+
+    await disk().setDelay(0)
+    expect(await sweep(database, users)).toMatchObject(users.map(() => ({ state: 'Applied' })))
+  })
+
   if (kit.isPostgresql) return
   test('one commit locks the users that are revoked together', async () => {
     const proxy = await startStatementProxy({ engine: kit.engine, port: await findPort() })

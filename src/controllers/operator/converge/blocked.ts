@@ -5,7 +5,8 @@
 import type { Connection } from '../../../databases/connection.ts'
 import { type DesiredUser, versionOf } from '../../../databases/desired-user.ts'
 import { Blocked, Rejection } from '../../../databases/errors.ts'
-import { forEachUser } from './together.ts'
+import { POSTPONED } from './pace.ts'
+import { FULL_PACE, forEachUser } from './together.ts'
 
 interface Blockage {
   /** The `versionOf` the user. A newer password or revocation does not count as blocked until it has been tried. */
@@ -63,6 +64,7 @@ export function trackBlockedUsers({ primary, blockages, isAwaited, giveWay }: Bl
   async function forEach<User extends { readonly desired: DesiredUser }>(
     users: readonly User[],
     work: (user: User) => Promise<Rejection | undefined>,
+    pace = FULL_PACE,
   ): Promise<readonly { readonly user: User; readonly rejection: Rejection }[]> {
     let hasBlocked = false
     async function attempt(user: User): Promise<void> {
@@ -84,17 +86,17 @@ export function trackBlockedUsers({ primary, blockages, isAwaited, giveWay }: Bl
       if (blockage?.version === versionOf(user.desired)) blocked.push({ ...blockage, user })
       else others.push(user)
     }
-    await forEachUser(others, attempt)
+    const postponed = await forEachUser(others, attempt, pace)
 
     blocked.sort((a, b) => a.triedAt - b.triedAt)
     // The groups grow while nobody is blocked, so that many users are released quickly when the transaction has ended.
-    for (let size = 1; blocked.length > 0; size = hasBlocked ? 1 : size * 2) {
+    for (let size = 1; blocked.length > 0 && pace() > 0; size = hasBlocked ? 1 : size * 2) {
       hasBlocked = false
-      const group = blocked.splice(0, size).map(({ user }) => user)
+      const group = blocked.splice(0, Math.min(size, pace())).map(({ user }) => user)
       await forEachUser(group, attempt)
       if (hasBlocked && isAwaited()) break
     }
-    return blocked
+    return [...postponed.map((user) => ({ user, rejection: POSTPONED })), ...blocked]
   }
 
   return {

@@ -14,18 +14,28 @@ import type { FoundUser } from '../../../databases/found-user.ts'
  */
 const GROUP_SIZE = 50
 
-/** Runs `work` for the users, in groups. After a failure, it lets that group finish, and starts no other. */
+/** Returns the most users that the next group may have. Zero ends the work. */
+export type Pace = () => number
+
+export const FULL_PACE: Pace = () => GROUP_SIZE
+
+/**
+ * Runs `work` for the users, in groups, and returns those that the pace has left out. After a failure, it lets that group
+ * finish, and starts no other.
+ */
 export async function forEachUser<User extends { readonly desired: DesiredUser }>(
   users: readonly User[],
   work: (user: User) => Promise<void>,
-): Promise<void> {
+  pace = FULL_PACE,
+): Promise<readonly User[]> {
   // Two entries may claim one name. They take turns, because a connection can take the same mutex twice.
   const byName = [...Map.groupBy(users, ({ desired }) => desired.username).values()]
   async function inTurn(namesakes: readonly User[]): Promise<void> {
     for (const user of namesakes) await work(user)
   }
-  for (let start = 0; start < byName.length; start += GROUP_SIZE)
-    await settleAll(byName.slice(start, start + GROUP_SIZE).map(inTurn))
+  while (byName.length > 0 && pace() > 0)
+    await settleAll(byName.splice(0, Math.min(pace(), GROUP_SIZE)).map(inTurn))
+  return byName.flat()
 }
 
 /** Reads one user. Undefined if it does not exist. */

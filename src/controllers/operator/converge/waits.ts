@@ -19,6 +19,8 @@ export interface Setbacks {
    * or in a stored program). The keys come from `keyOf`.
    */
   peersSince?: Map<string, number>
+  /** Whether the last change of a user was slow (see `pace.ts`). */
+  hasSlowCommits?: boolean
 }
 
 /**
