@@ -43,7 +43,7 @@ async function createPair(server: DatabaseServer, spec: object = {}) {
         world.ready().reason === 'LoginRefused'
       )
     })
-    expect(world.ready()).toMatchObject({ status: 'True' })
+    expect(world.ready(), world.ready().message).toMatchObject({ status: 'True' })
   }
 
   async function mintAndRevoke(world: World): Promise<void> {
