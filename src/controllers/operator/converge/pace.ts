@@ -25,21 +25,16 @@ interface PaceInput extends Pick<ReconcileOptions, 'revocationWaiting'> {
 export function trackPace({ primary, setbacks, revocationWaiting }: PaceInput) {
   let runningLocks = 0
 
-  async function timeChange(...args: Parameters<Connection['change']>): Promise<void> {
-    const startedAt = performance.now()
-    await primary.change(...args)
-    setbacks.hasSlowCommits = performance.now() - startedAt >= SLOW_MS
-  }
-
   const change: Connection['change'] = async (username, step) => {
-    if (step.do !== 'lock') return timeChange(username, step)
+    const startedAt = performance.now()
     // Of the locks that overlap, only the first waits for the disk, which shows how slow that is.
-    const isFirst = runningLocks++ === 0
+    const skipsFlush = step.do === 'lock' && runningLocks++ > 0
     try {
-      await (isFirst ? timeChange(username, step) : primary.change(username, { ...step, skipsFlush: true }))
+      await primary.change(username, skipsFlush ? { ...step, skipsFlush } : step)
     } finally {
-      runningLocks -= 1
+      if (step.do === 'lock') runningLocks -= 1
     }
+    if (!skipsFlush) setbacks.hasSlowCommits = performance.now() - startedAt >= SLOW_MS
   }
 
   const pace: Pace = () => {
