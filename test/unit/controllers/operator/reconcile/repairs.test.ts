@@ -1,5 +1,5 @@
 /** Which writes count as repairs, and how they are reported. The real planner works on a server in memory. */
-import { describe, expect, test, vi } from 'vitest'
+import { describe, expect, test } from 'vitest'
 import { Rejection } from '../../../../../src/databases/errors.ts'
 import type { FoundUser } from '../../../../../src/databases/found-user.ts'
 import { RESYNC_MS } from '../../../../support/in-memory/operator-world.ts'
@@ -128,21 +128,15 @@ describe('rereading the AccountSet', () => {
     expect([rolesOfBob(world), world.ready().reason]).toEqual([roles, reason])
   })
 
-  test('a removal does not wait for the answer, and the retry applies the current spec', async () => {
+  test('an outdated replacement leaves the role of an entry, and the retry applies the current spec', async () => {
     const world = await withBob()
     world.edit({ accounts: [{ ...BOB, memberOf: ['writers'] }] })
     const stale = world.watched()
-    world.edit({ accounts: [BOB] })
-    const { cluster } = world.services
-    const { getSet } = cluster
-    vi.spyOn(cluster, 'getSet').mockImplementationOnce(async (name) => {
-      await vi.waitUntil(() => rolesOfBob(world)?.length === 0)
-      return getSet(name)
-    })
-    await world.reconcile(stale)
-    expect(rolesOfBob(world)).toEqual([])
+    world.edit({ accounts: [{ ...BOB, memberOf: ['readers', 'writers'] }] })
     await world.reconcile(stale)
     expect(rolesOfBob(world)).toEqual(['readers'])
+    await world.reconcile(stale)
+    expect(rolesOfBob(world)).toEqual(['readers', 'writers'])
   })
 })
 
