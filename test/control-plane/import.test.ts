@@ -112,11 +112,18 @@ async function readWarnings(shop: Shop): Promise<readonly string[]> {
   return teams.flatMap(({ warnings = [] }: Anything) => warnings)
 }
 
+/** The operator leaves this routine open if another user of the server might call it, and otherwise reports it as closed. */
+const isAboutDefiner = (warning: string) =>
+  /(can call SECURITY DEFINER|SECURITY DEFINER routines are closed) .* namely public\.peek\(\)\./.test(
+    warning,
+  )
+
 /** Removes the `#` before the team, adds one that writes, and runs the SQL that the status then prints. */
 async function addTeams(shop: Shop, printed: string): Promise<void> {
   const writers = '    - { name: editors, access: write, maxTTL: 8h }\n'
   const warnings = await editSet(shop, (text) => text.replace(/# (teams:\n +)# /, '$1') + writers)
-  const scripts = new Set(warnings.flatMap((warning) => /DO \$.*/.exec(warning) ?? []))
+  const ofGrants = warnings.filter((warning) => !isAboutDefiner(warning))
+  const scripts = new Set(ofGrants.flatMap((warning) => /DO \$.*/.exec(warning) ?? []))
   expect(/the status then prints SQL/.test(printed.replace(/\s+/g, ' ')), printed).toBe(scripts.size > 0)
   // The status cannot know which schemas an admin's trigger needs, so this advice has no SQL.
   const triggers = warnings.flatMap(
@@ -136,9 +143,6 @@ async function expectNothingMissing(shop: Shop): Promise<void> {
   // This warning stays for as long as `write` can modify an admin's tables, unless it has a remedy at its end.
   const isAboutAdminTables = (warning: string) =>
     /can modify .* handover\.sql that it writes\.$/.test(warning)
-  // The operator leaves this routine open if another user of the server might call it.
-  const isAboutDefiner = (warning: string) =>
-    /can call SECURITY DEFINER .* namely public\.peek\(\)\./.test(warning)
   await vi.waitFor(async () => {
     const warnings = (await readWarnings(shop)).filter(
       (warning) => !isAboutAdminTables(warning) && !isAboutDefiner(warning),
