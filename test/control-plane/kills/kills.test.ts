@@ -28,7 +28,9 @@ type Plan = (typeof PLANS)[number]
 
 /** Every engine locks the user, removes its password and writes its marker twice. A mint writes the password and the marker. */
 const WRITES = { revoke: 4, mint: 2 }
-const WRITE = /ALTER ROLE|COMMENT ON ROLE|ALTER USER|(?<!EXPLAIN )INSERT INTO mintonce/g
+/** One ALTER USER can lock several accounts, and each of them counts. */
+const WRITE =
+  /ALTER ROLE|COMMENT ON ROLE|ALTER USER|, (?=\S+@[^;]* ACCOUNT LOCK)|(?<!EXPLAIN )INSERT INTO mintonce/g
 
 interface Kill {
   readonly victim: 'operator' | 'server'
