@@ -112,11 +112,9 @@ async function readWarnings(shop: Shop): Promise<readonly string[]> {
   return teams.flatMap(({ warnings = [] }: Anything) => warnings)
 }
 
-/** The operator leaves this routine open if another user of the server might call it, and otherwise reports it as closed. */
+/** The operator leaves this routine open if another user of the server might call it. */
 const isAboutDefiner = (warning: string) =>
-  /(can call SECURITY DEFINER|SECURITY DEFINER routines are closed) .* namely public\.peek\(\)\./.test(
-    warning,
-  )
+  /can call SECURITY DEFINER .* namely public\.peek\(\)\./.test(warning)
 
 /** Removes the `#` before the team, adds one that writes, and runs the SQL that the status then prints. */
 async function addTeams(shop: Shop, printed: string): Promise<void> {
