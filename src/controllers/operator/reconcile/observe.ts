@@ -20,6 +20,8 @@ export interface Watched {
   readonly outdated?: AbortSignal
   /** Fires when that reconciliation may have to lock a user. */
   readonly revocationWaiting?: AbortSignal
+  /** Whether this reconciliation may have to lock a user that the previous one did not know to be revoked. */
+  readonly followsRevocation?: boolean
   /** Called after the Secrets have been listed. While the watches do not work, it lets the next AccountSet list its own. */
   readonly onListed?: (() => void) | undefined
   /** Looks up another AccountSet. If this is absent, every other AccountSet counts as `unserved`. */
@@ -38,6 +40,7 @@ export interface Observed extends ObservedTeams {
  * Returns the state to reconcile, or undefined if the AccountSet is gone. The cache is enough to apply or revoke a
  * password, because the Secret is read again before each write. For a retry, without working watches, or if an account or
  * a team is not settled (`isSettled`), it asks the API server, because another operator may have seen a newer AccountSet.
+ * A retry that has a new revocation does not wait for that.
  */
 export async function observe(
   services: OperatorServices,
@@ -62,7 +65,7 @@ export async function observe(
     }
   }
 
-  if (watchedAccounts && !isRetry) {
+  if (watchedAccounts && (!isRetry || watched.followsRevocation)) {
     const observed = await observeWith(watched.set, watchedAccounts)
     if (isSettled(observed.items) && areTeamsSettled(observed)) return { ...observed, isSettled: true }
   }

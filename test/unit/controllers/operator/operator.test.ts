@@ -226,6 +226,20 @@ test('a server that is down is retried quickly, and then every ten seconds', asy
   expect(await countPasses(30_000)).toBe(3)
 })
 
+test('a revocation does not wait for the read of the AccountSet with which a retry begins', async () => {
+  const world = createWorld([JANE])
+  await start(world)
+  world.mint('jane')
+  await wait()
+  world.server.problem = { reason: 'Unreachable', message: 'down' }
+  await wait(2 * RESYNC_MS)
+  world.server.problem = undefined
+  vi.spyOn(world.services.cluster, 'getSet').mockReturnValue(new Promise(() => undefined))
+  world.revoke('jane')
+  await wait()
+  expect(world.held()).toEqual({ jane: 'revoked' })
+})
+
 test('unresponsive servers do not block other AccountSets', async () => {
   const world = createWorld([JANE])
   const others = Array.from({ length: 10 }, (_, index) => createWorld([JANE], `slow-${index}`))

@@ -128,6 +128,26 @@ describe('rereading the AccountSet', () => {
     expect([rolesOfBob(world), world.ready().reason]).toEqual([roles, reason])
   })
 
+  test('a team member loses a replaced role, although the replacement is outdated', async () => {
+    const world = await withBob()
+    world.setTeam({ memberOf: ['readers'] })
+    await world.settle()
+    const jane = world.member('jane')
+    jane.mint(VERIFIER)
+    await world.settle()
+    const hasRole = (memberOf: string) =>
+      world.db.users
+        .get(jane.username)
+        ?.privileges.some((each) => 'memberOf' in each && each.memberOf === memberOf)
+    expect(hasRole('readers')).toBe(true)
+
+    world.setTeam({ memberOf: ['writers'] })
+    const stale = world.watched()
+    world.setTeam({ memberOf: ['auditors'] })
+    await world.reconcile(stale)
+    expect([hasRole('readers'), hasRole('writers')]).toEqual([false, false])
+  })
+
   test('an outdated replacement leaves the role of an entry, and the retry applies the current spec', async () => {
     const world = await withBob()
     world.edit({ accounts: [{ ...BOB, memberOf: ['writers'] }] })
