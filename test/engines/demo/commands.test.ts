@@ -66,7 +66,10 @@ describe('demo', () => {
     for (const line of withoutCounts(codeOf('#demo-output')).split('\n'))
       expect(withoutCounts(stdout)).toContain(line)
     expect(stdout.match(/(?<=[\s"])[A-Za-z0-9]{32,}(?=[\s"])/g), 'passwords').toHaveLength(2)
-    expect(stdout.match(/(?<=\$ curl [^$]*)\/mint\n\n +HTTP\/1\.1 201 Created/g), 'requests').toHaveLength(2)
+    expect(
+      stdout.match(/(?<=\$ curl [^$]*)\/mint\?fieldValidation=Strict'\n\n +HTTP\/1\.1 201 Created/g),
+      'requests',
+    ).toHaveLength(2)
     await expectRemoved(stdout)
   })
 
