@@ -14,6 +14,7 @@ interface Entry {
 
 /** The fields of a Credential that show an expiry. */
 interface Expirable {
+  readonly spec?: { readonly notAfter?: string }
   readonly status: {
     readonly password: {
       readonly origin: string
@@ -27,17 +28,28 @@ interface Expirable {
 
 /**
  * The time at which a password expired, if this entry of the history records an expiry. The entry itself can be much
- * later, for example after an outage.
+ * later, for example after an outage. An end date (`notAfter`) during the password's life has ended it earlier.
  */
-export function findExpiryInHistory(history: readonly Entry[], index: number): string | undefined {
-  const entry = history[index]
-  return entry?.by === EXPIRY_AUTHOR ? (history[index + 1]?.expiresAt ?? entry.at) : undefined
+export function findExpiryInHistory(
+  history: readonly Entry[],
+  index: number,
+  notAfter?: string,
+): string | undefined {
+  const [entry, mint] = [history[index], history[index + 1]]
+  if (entry?.by !== EXPIRY_AUTHOR) return undefined
+  const expiresAt = mint?.expiresAt ?? entry.at
+  // The times are in UTC with one format, so they compare as text.
+  const hasEndedEarlier =
+    mint !== undefined && notAfter !== undefined && mint.at <= notAfter && notAfter < expiresAt
+  return hasEndedEarlier ? notAfter : expiresAt
 }
 
 /** The time at which the last password expired. Undefined if it has not ended, or somebody has revoked it. */
-export function findExpiry({ status: { password, history } }: Expirable): string | undefined {
+export function findExpiry({ spec, status: { password, history } }: Expirable): string | undefined {
   // The history has no entry for a password that the operator has ended at the account's end date.
-  return password.by === EXPIRY_AUTHOR ? (findExpiryInHistory(history, 0) ?? password.at) : undefined
+  return password.by === EXPIRY_AUTHOR
+    ? (findExpiryInHistory(history, 0, spec?.notAfter) ?? password.at)
+    : undefined
 }
 
 /** The origin of the password as people read it. `NotIssued` would hide a password that the Secret does not have. */
