@@ -37,6 +37,8 @@ export interface Locked {
   readonly open: readonly OpenUser[]
   /** Why a user that must be locked is still open. */
   readonly whyOpen: string | undefined
+  /** Whether a session of a locked user may survive, because of `allowOpenSessions` or an unlisted standby. */
+  readonly mayKeepSessions: boolean
 }
 
 /** Whether the marker alone shows that the user must be locked. One without a password has an unfinished revocation, as after an earlier attempt. */
@@ -68,11 +70,14 @@ export async function lockUsers(
   if ('problem' in before) return before
   const due = (before.openUsers ?? []).filter(isDue)
   const messages = new Map<string, string | undefined>()
+  const { users: rows = [], teams = [] } = set.status ?? {}
+  let keepsSessions = [...rows, ...teams].some((row) => row.keepsSessions)
   for (let start = 0; start < due.length; start += BATCH) {
     const users = due.slice(start, start + BATCH).map((user) => toEnded(user, locking))
     const answer = await database.converge(ownerOf(set), users, [], options)
     if ('problem' in answer) return answer
     for (const { username, message } of answer.results) messages.set(username, message)
+    keepsSessions ||= answer.results.some((result) => result.keepsSessions)
   }
 
   const after = due.length > 0 ? await search() : before
@@ -80,7 +85,10 @@ export async function lockUsers(
   const open = after.openUsers ?? []
   const stillOpen = new Set(open.map(({ username }) => username))
   const left = open.find(isDue)?.username
+  // On MySQL and MariaDB, the count includes other readers of the binary log.
+  const hasUnlisted = set.spec.server.engine === 'postgresql' && after.replicas?.unlisted !== undefined
   return {
+    mayKeepSessions: keepsSessions || hasUnlisted,
     usernames: due.map(({ username }) => username).filter((username) => !stillOpen.has(username)),
     open,
     whyOpen:
@@ -111,14 +119,15 @@ function toEnded(
 }
 
 /**
- * Sets `LOCKED_AT` on the remaining Secrets of the accounts and teams that nobody can log in with. `doctor` and
- * `mintonce access` cannot see the database, and report every other password as left behind.
+ * Sets `LOCKED_AT` on the remaining Secrets of the accounts and teams that have neither a password nor a session. The
+ * clients cannot see the database. They take the annotation as proof of both, and assume that any other password works.
  */
 export async function recordLocks(
   { cluster, now }: OperatorServices,
   { metadata, status }: AccountSet,
-  { usernames, open }: Locked,
+  { usernames, open, mayKeepSessions }: Locked,
 ): Promise<void> {
+  if (mayKeepSessions) return
   // A user that has failed, or was never applied, may lack the marker by which `open` was found.
   const accounts = (status?.users ?? []).filter(
     ({ username, state }) =>

@@ -2,6 +2,7 @@
 import { afterEach, beforeEach, expect, onTestFinished, test, vi } from 'vitest'
 import { openDatabase } from '../../../../src/controllers/operator/connections/open-database.ts'
 import { startOperator } from '../../../../src/controllers/operator/operator.ts'
+import { readLockedAt } from '../../../../src/credentials/secret/locked-at.ts'
 import { Outage, WrongPassword } from '../../../../src/databases/errors.ts'
 import { CallError } from '../../../../src/k8s/client/call-error.ts'
 import { RESYNC_MS, secretWith } from '../../../support/in-memory/operator-world.ts'
@@ -106,6 +107,23 @@ test('waits one resync, locks every member, and keeps the Secrets', async () => 
   await wait(5000)
   expect([countLocked(), outcomes(), [...world.secrets.keys()]]).toEqual([45, ['Locked'], names])
 })
+
+test.each([
+  ['terminates all sessions', true, 0, 1],
+  ['may not terminate sessions', false, 0, 0],
+  ['finds an unlisted standby', true, 1, 0],
+])(
+  'an operator that %s records the lock only if no session is left',
+  async (_, canTerminateSessions, otherServers, recorded) => {
+    const { world, db, remove, countLocked } = await start()
+    db.overrides.checkAdminUser = async () => ({ canTerminateSessions })
+    db.otherServers = otherServers
+    await wait(2 * MINUTE_MS)
+    await remove()
+    await wait(2 * MINUTE_MS)
+    expect([countLocked(), [...world.secrets.values()].filter(readLockedAt).length]).toEqual([1, recorded])
+  },
+)
 
 test('an operator that is shutting down does not wait', async () => {
   const { remove, stop, operator, countLocked } = await start()
