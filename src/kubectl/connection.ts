@@ -25,6 +25,8 @@ export interface Connection {
   readonly mintService: Pick<Kubectl, 'exchange' | 'watch' | 'server' | 'isUnattended'>
   /** Carries all other requests. With `--server`, the cluster is opened only when it is first needed. */
   readonly cluster: ClusterTransport
+  /** Like `cluster.exchange`, for an optional request. If it has to open the cluster, nobody is asked to sign in. */
+  readonly exchangeUnattended: Transport['exchange']
   /** Whether a cluster is configured. False if `--server` is used on a machine without a kubeconfig. */
   readonly hasCluster: boolean
   /** The client for the URL of `--server`. Undefined behind an APIService. */
@@ -89,6 +91,7 @@ async function connectThroughCluster(
     namespace,
     mintService: { ...kubectl, exchange },
     cluster: kubectl,
+    exchangeUnattended: kubectl.exchange,
     hasCluster: true,
     server: undefined,
     namedCluster: undefined,
@@ -104,7 +107,8 @@ async function connectDirectly(
   { env, say, isUnattended, ...io }: Process,
 ): Promise<Connection> {
   const open = openOnce(io.open)
-  const openUnattended = () => io.open(flags, false, { isUnattended: true })
+  let unattended: Promise<Kubectl> | undefined
+  const openUnattended = () => (unattended ??= io.open(flags, false, { isUnattended: true }))
   const { findKubeconfigFiles } = await import('../k8s/node-files.ts')
   const hasCluster = findKubeconfigFiles(flagValues(flags, 'kubeconfig').at(-1), env).length > 0
   const findNamespace = () => (hasCluster ? readContextNamespace(open(flags)) : readPodNamespace(env))
@@ -130,6 +134,7 @@ async function connectDirectly(
       exchange: async (request, timeoutMs) => (await open(flags, true)).exchange(request, timeoutMs),
       proxySocket: async (signal) => (await open(flags, true)).proxySocket?.(signal),
     },
+    exchangeUnattended: async (request, timeoutMs) => (await openUnattended()).exchange(request, timeoutMs),
     hasCluster,
     server,
     namedCluster: server.isTunneled

@@ -1,6 +1,7 @@
 /** `kubectl mint NAME --hold`: takes the place of a command, for a client that the user starts manually. */
 import { once } from 'node:events'
 import type { Credential, Issued } from '../client/client.ts'
+import { judgeAccess } from '../client/verdict.ts'
 import { toClientTls } from '../core/client-tls.ts'
 import { codeOf } from '../core/error-code.ts'
 import { findExpiry } from '../core/expired.ts'
@@ -118,6 +119,9 @@ function describeEnding(minted: Issued['status'], now: Credential): string | und
   if (describeNameChange(minted, now)) return undefined
   const expiredAt = findExpiry(now)
   if (expiredAt) return `The password expired at ${expiredAt}`
-  if (!hasOtherPassword) return undefined
-  return `The password has been ${origin === 'Revoked' ? 'revoked' : 'replaced'} by ${by}`
+  if (hasOtherPassword)
+    return `The password has been ${origin === 'Revoked' ? 'revoked' : 'replaced'} by ${by}`
+  // The Secret still has a password that a deletion of the AccountSet has ended.
+  const verdict = judgeAccess(now, { now: Date.now() })
+  return verdict.password === 'Ended' ? `The password no longer works: ${verdict.message}` : undefined
 }

@@ -4,14 +4,12 @@
  */
 import { findBlocker } from '../client/applied.ts'
 import type { Issued } from '../client/client.ts'
-import { SESSIONS_STAY } from '../core/kept-sessions.ts'
-import { UNLISTED_REPLICAS } from '../core/unchecked-replicas.ts'
+import { judgeKeptSessions, type Verdict } from '../client/verdict.ts'
 import type { Issue } from './command-line.ts'
 import { EXIT, type Exit } from './exit-codes.ts'
 import { ASK_DOCTOR, notYet, type Waited } from './wait.ts'
 
 type Wait = Pick<Issue, 'isWaitExplicit'>
-type SessionFacts = Pick<Waited, 'keepsSessions' | 'hasUnlistedReplicas'>
 
 export const MAY_STILL_WORK = `The old password and its sessions may still work. ${ASK_DOCTOR}`
 
@@ -23,8 +21,8 @@ export function withKnownDoubts(waited: Waited, issued: Issued): Waited {
   if (!waited.isUnobservable) return waited
   const blocker = findBlocker(issued)
   if (blocker) return notYet(blocker.message)
-  const [survivors] = explainSurvivors(issued.status)
-  return survivors ? { code: EXIT.notReported, but: `${waited.but}, and ${survivors}` } : waited
+  const survivors = judgeKeptSessions(issued.status)
+  return survivors ? { code: EXIT.notReported, but: `${waited.but}, and ${survivors.message}` } : waited
 }
 
 /** Reports a change that the engine has not confirmed. Undefined if it has. `change` is the subject of the message. */
@@ -36,17 +34,9 @@ export function judgeUnconfirmed(change: string, waited: Waited, wait: Wait): Ex
     : { code: waited.code, lines: [`error: ${message}`] }
 }
 
-/** Returns the reasons why a session may have survived an applied revocation. */
-export const explainSurvivors = ({ keepsSessions, hasUnlistedReplicas }: SessionFacts): readonly string[] => [
-  ...(keepsSessions ? [SESSIONS_STAY] : []),
-  ...(hasUnlistedReplicas ? [`the revocation does not reach every server. ${UNLISTED_REPLICAS}`] : []),
-]
-
 /** Reports an applied revocation that a session may have survived. Undefined if none has. */
-export function judgeSurvivors(facts: SessionFacts, prefix = ''): Exit | undefined {
-  const lines = explainSurvivors(facts).map((why) => `error: ${prefix}${why}`)
-  return lines.length > 0 ? { code: EXIT.notReported, lines } : undefined
-}
+export const judgeSurvivors = (survivors: Verdict | undefined, prefix = ''): Exit | undefined =>
+  survivors && { code: EXIT.notReported, lines: [`error: ${prefix}${survivors.message}`] }
 
 export function judgeMint(waited: Waited, wait: Wait): Exit {
   const unconfirmed = judgeUnconfirmed('the change', waited, wait)
@@ -60,5 +50,7 @@ export function judgeRevocation(change: string, waited: Waited, wait: Wait): Exi
   const unconfirmed = judgeUnconfirmed(change, waited, wait)
   if (unconfirmed?.code === EXIT.done) return unconfirmed
   if (unconfirmed) return { ...unconfirmed, lines: [...unconfirmed.lines, MAY_STILL_WORK] }
-  return judgeSurvivors(waited) ?? { code: EXIT.done, lines: waited.report ? [`${waited.report}.`] : [] }
+  return (
+    judgeSurvivors(waited.survivors) ?? { code: EXIT.done, lines: waited.report ? [`${waited.report}.`] : [] }
+  )
 }

@@ -1,13 +1,14 @@
 /** Judges `kubectl revoke TEAM` by a caller who has no account in the team, so that nothing was revoked. */
 import { findBlocker } from '../client/applied.ts'
 import type { Credential, Issued } from '../client/client.ts'
+import { judgeAmong, mayLogIn } from '../client/verdict.ts'
 import type { Calls } from './calls.ts'
 import type { Issue } from './command-line.ts'
 import { type Attempt, EXIT, type Exit } from './exit-codes.ts'
 import { passwordStateOf } from './revoke-all/choose.ts'
 import { LIST_TIMEOUT_MS } from './revoke-all/context.ts'
 import { revokeCommand } from './revoke-command.ts'
-import { ASK_DOCTOR, isUnapplied } from './wait.ts'
+import { ASK_DOCTOR } from './wait.ts'
 
 /** Fails if the caller may have meant the other members, or may have a password whose Secret was deleted. */
 export async function judgeWithoutAccount(
@@ -32,10 +33,9 @@ async function checkOthersInTeam(command: Issue & Attempt, issued: Issued, calls
     const doubt = `Nothing was revoked, and other members of ${team} may have passwords.`
     return { code: listed.code, lines: [...listed.lines, doubt] }
   }
-  const mayWork = (each: Credential) => {
-    const state = passwordStateOf(each, { team })
-    return state === 'live' || (state === 'revoked' && isUnapplied(each))
-  }
+  const judge = judgeAmong(listed.value, Date.now())
+  const mayWork = (each: Credential) =>
+    passwordStateOf(each, { team }) !== 'unrelated' && mayLogIn(judge(each))
   const hasOthers = listed.value.some((each) => mayWork(each) && each.spec.person !== issued.status.person)
   if (!hasOthers) return { code: EXIT.done, lines: [] }
   return {

@@ -29,6 +29,11 @@ interface Blocks {
   readonly exits: readonly ExitCode[]
 }
 
+const inTeams = (listed: readonly Credential[]) => listed.filter(({ spec }) => spec.team !== undefined)
+
+export const listTeamNamespaces = (listed: readonly Credential[]): string[] =>
+  [...new Set(inTeams(listed).map(({ metadata }) => metadata.namespace))].sort()
+
 /** Blocks the person in each namespace that has a team. It returns every failure, so that the revocations go ahead. */
 export async function blockPerson(
   person: string,
@@ -36,8 +41,7 @@ export async function blockPerson(
   search: Search,
   connection: Cluster,
 ): Promise<Blocks> {
-  const inTeams = listed.filter(({ spec }) => spec.team !== undefined)
-  const namespaces = [...new Set(inTeams.map(({ metadata }) => metadata.namespace))].sort()
+  const namespaces = listTeamNamespaces(listed)
   if (namespaces.length === 0) {
     const line = `warning: nothing was blocked, because there is no team ${describePlace(search)}`
     return { blocked: [], lines: [line, NOT_COVERED], exits: [] }
@@ -49,7 +53,7 @@ export async function blockPerson(
     if (!connection.hasCluster) throw new KubectlError(EXIT.failed, 'a block requires a kubeconfig')
     // This comes first, so that a cluster that does not respond costs only one timeout.
     const by = await askWhoAmI(exchange)
-    await confirmCluster(exchange, connection, orderForComparison(inTeams, { person }))
+    await confirmCluster(exchange, connection, person, listed)
     const block = { person, by, at: toTimestamp(Date.now()), reason: search.reason }
     await forEachLimited(namespaces, AT_ONCE, (namespace) =>
       create(exchange, toBlockConfigMap(namespace, block), search).catch(
@@ -89,9 +93,14 @@ async function askWhoAmI(exchange: Exchange): Promise<string | undefined> {
 }
 
 /** Throws unless the mint service reads the cluster that `exchange` calls. In any other, a block would have no effect. */
-async function confirmCluster(exchange: Exchange, { server }: Cluster, credentials: readonly Credential[]) {
+export async function confirmCluster(
+  exchange: Exchange,
+  { server }: Cluster,
+  person: string,
+  listed: readonly Credential[],
+) {
   if (!server || server.isTunneled) return
-  const comparison = await compareUntilKnown(exchange, credentials)
+  const comparison = await compareUntilKnown(exchange, orderForComparison(inTeams(listed), { person }))
   if (comparison.is !== 'same')
     throw new KubectlError(EXIT.failed, describeComparison(server.options.url, comparison))
 }
@@ -145,5 +154,5 @@ function describeFailures(person: string, failures: ReadonlyMap<string, KubectlE
   return [...errors.sort(), 'They may be able to mint again. Fix the cause, and run the command again.']
 }
 
-const describeNamespaces = (namespaces: readonly string[]): string =>
+export const describeNamespaces = (namespaces: readonly string[]): string =>
   `the namespace${namespaces.length === 1 ? '' : 's'} ${namespaces.join(', ')}`

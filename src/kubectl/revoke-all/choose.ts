@@ -106,19 +106,32 @@ const findWorkload = (name: string): string | undefined => WORKLOAD.exec(name.tr
 
 const identityOf = (name: string): string => findWorkload(name) ?? bareName(name)
 
+/** The end of an Entra guest's name, `jane_example.org#EXT#@tenant`, which holds the domain of their own email address. */
+const GUEST_SUFFIX = /(?:_[^_]*)?#ext#$/
+
 /** A name without its issuer's prefix and its email domain. */
 function bareName(name: string): string {
-  const [withoutDomain = ''] = name.trim().toLowerCase().split('@')
-  return withoutDomain.split(/[:#/|\\]/).at(-1) ?? ''
+  const whole = name.trim().toLowerCase()
+  const [withoutDomain = ''] = whole.split('@')
+  return (
+    withoutDomain
+      .replace(GUEST_SUFFIX, '')
+      .split(/[:#/|\\]/)
+      .at(-1) || whole
+  )
 }
 
 const MAX_TYPING_ERRORS = 2
 
 /** The names that the caller may have meant, the nearest first. */
 export function findNearNames(given: string, names: readonly string[]): string[] {
+  const shorten = findWorkload(given) ? identityOf : bareName
+  const wanted = shorten(given)
+  // Any two short names differ in only a few letters.
+  const maxErrors = Math.min(MAX_TYPING_ERRORS, wanted.length / 2)
   return names
-    .map((name) => ({ name, errors: editDistance(bareName(given), bareName(name)) }))
-    .filter(({ errors }) => errors <= MAX_TYPING_ERRORS)
+    .map((name) => ({ name, errors: editDistance(wanted, shorten(name)) }))
+    .filter(({ errors }) => errors <= maxErrors)
     .toSorted((one, other) => one.errors - other.errors)
     .map(({ name }) => name)
 }

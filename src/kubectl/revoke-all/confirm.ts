@@ -2,21 +2,23 @@
 
 import { findApplied, lacksAccountSet } from '../../client/applied.ts'
 import type { Condition, Credential } from '../../client/client.ts'
+import type { Verdict } from '../../client/verdict.ts'
 import { shortList } from '../../core/lists.ts'
 import { sleep } from '../../core/time-limit.ts'
 import { describeBlocker } from '../blocker.ts'
 import { EXIT, type Exit, type ExitCode, WORTH_RETRYING } from '../exit-codes.ts'
+import { describeLock } from '../locked.ts'
 import { adviseOnPoolers } from '../open-sessions.ts'
-import { explainSurvivors, judgeSurvivors, judgeUnconfirmed, MAY_STILL_WORK } from '../outcome.ts'
-import { isApplied, isUnapplied, judgeApplied, type Waited } from '../wait.ts'
+import { judgeSurvivors, judgeUnconfirmed, MAY_STILL_WORK } from '../outcome.ts'
+import { isUnapplied, type Waited } from '../wait.ts'
 import { passwordStateOf } from './choose.ts'
 import { type Context, LIST_TIMEOUT_MS } from './context.ts'
-import { type Counts, explainNewPasswords, fullName, warnOfUnconfirmed } from './messages.ts'
+import { type Counts, explainNewPasswords, fullName, warnOfUnfinished } from './messages.ts'
 import { type Progress, RETRY_PAUSE_MS, ROUNDS } from './rounds.ts'
 import { waitForAll } from './wait-for-all.ts'
 
 /** The results that the engines report for revocations in this run and for earlier ones. */
-export interface Verdict extends Pick<Counts, 'doubtful' | 'hasWarned'> {
+export interface Confirmation extends Pick<Counts, 'doubtful' | 'hasWarned'> {
   readonly exits: readonly ExitCode[]
 }
 
@@ -29,37 +31,34 @@ export function reportBlockers(blockers: Iterable<[string, Condition]>, { say }:
 }
 
 /**
- * Reports the blockers and returns the verdict without waiting, based on the responses and the list that preceded
- * them. `earlier` has the unfinished revocations of other runs.
+ * Reports the blockers and returns the result without waiting, based on the responses and the list that preceded
+ * them. `earlier` has the unfinished revocations of other runs, and `judge` gives their verdicts.
  */
 export function judgeWithoutWait(
-  { revoked, blockers }: Progress,
+  { revoked, blockers, locked }: Progress,
   earlier: readonly Credential[],
+  judge: (credential: Credential) => Verdict,
   context: Context,
-): Verdict {
+): Confirmation {
   const { search, say } = context
   // A second run must not pass merely because the first one has stored the revocation.
   const orphaned = search.dryRun ? [] : earlier.filter((each) => lacksAccountSet(findApplied(each)))
   const all = new Map(blockers)
   for (const each of earlier) {
     if (orphaned.includes(each)) all.set(fullName(each), findApplied(each) as Condition)
-    else if (!isApplied(each)) say(warnOfUnconfirmed(each))
-    else for (const why of findSurvivors(each)) say(`warning: ${fullName(each)}: ${why}`)
+    else say(warnOfUnfinished(each, judge(each)))
   }
+  for (const [name, verdict] of locked) say(`${name}: ${describeLock(verdict)}.`)
   reportBlockers(all, context)
   // An engine that was behind before the revocation has not applied the revocation either.
-  const doubtful = [...revoked].filter(([name, before]) => blockers.has(name) || isUnapplied(before))
+  const doubtful = [...revoked].filter(
+    ([name, before]) => blockers.has(name) || (isUnapplied(before) && !locked.has(name)),
+  )
   return {
     exits: [...all.values()].some(lacksAccountSet) ? [EXIT.notApplied] : [],
     doubtful: search.dryRun ? 0 : doubtful.length,
     hasWarned: earlier.length > 0,
   }
-}
-
-/** Returns the reasons why a session may have survived the revocation that the Credential shows as applied. */
-export function findSurvivors(credential: Credential): readonly string[] {
-  const outcome = judgeApplied(credential, credential.spec.accountSet)
-  return typeof outcome === 'string' ? [] : explainSurvivors(outcome)
 }
 
 interface Waiting {
@@ -76,7 +75,7 @@ interface Waiting {
  * Waits for the engines, and then lists again, because a mint request may have been under way during the first list.
  * New passwords are revoked and awaited in the same way. One timeout covers all of the waits.
  */
-export async function awaitEngines(waiting: Waiting, context: Context): Promise<Verdict> {
+export async function awaitEngines(waiting: Waiting, context: Context): Promise<Confirmation> {
   const { progress, earlier, until, revokeListed } = waiting
   const { search, list, say } = context
   const results = new Map<string, Waited>()
@@ -88,9 +87,9 @@ export async function awaitEngines(waiting: Waiting, context: Context): Promise<
 
     const listed = await listPatiently(context, until)
     if (!listed.ok) {
-      const verdict = reportResults(results, waiting, context)
+      const reported = reportResults(results, waiting, context)
       say(`error: cannot tell whether a password was minted during the wait: ${firstLineOf(listed)}`)
-      return { ...verdict, exits: [...verdict.exits, EXIT.notReported], hasWarned: true }
+      return { ...reported, exits: [...reported.exits, EXIT.notReported], hasWarned: true }
     }
     const minted = listed.value.filter(
       (each) => passwordStateOf(each, search.subject) === 'live' && !progress.failed.has(fullName(each)),
@@ -131,18 +130,19 @@ function giveUp(name: string, { revoked, repeated, failed }: Progress, { search 
 /** Reports what happened to each user and its sessions. The summary covers the repeated revocations that had no blocker. */
 function reportResults(
   results: ReadonlyMap<string, Waited>,
-  { progress: { revoked, repeated, blockers }, earlier }: Waiting,
+  { progress: { revoked, repeated, blockers, locked }, earlier }: Waiting,
   { search, say }: Context,
-): Verdict {
+): Confirmation {
   const exits: ExitCode[] = []
   let hasWarned = false
   for (const [name, waited] of results) {
     const doubt =
-      judgeUnconfirmed(`the revocation of ${name}`, waited, search) ?? judgeSurvivors(waited, `${name}: `)
+      judgeUnconfirmed(`the revocation of ${name}`, waited, search) ??
+      judgeSurvivors(waited.survivors, `${name}: `)
     for (const line of doubt?.lines ?? []) say(line)
     if (doubt && doubt.code !== EXIT.done) exits.push(doubt.code)
     if (doubt) hasWarned = true
-    else if (!repeated.has(name) || blockers.has(name))
+    else if (!repeated.has(name) || blockers.has(name) || locked.has(name))
       say(`${name}: ${waited.report ?? 'the engine has applied the revocation'}.`)
   }
   const repeats = earlier.filter((each) => repeated.has(fullName(each)))

@@ -3,12 +3,13 @@
  * revoke it by name, and it works until the operator has locked their user.
  */
 import type { Credential } from '../../client/client.ts'
+import { judgeKeptSessions } from '../../client/verdict.ts'
 import { sleep } from '../../core/time-limit.ts'
 import type { Subject } from '../command-line.ts'
 import { EXIT } from '../exit-codes.ts'
 import { judgeSurvivors } from '../outcome.ts'
 import { ASK_DOCTOR, isUnapplied } from '../wait.ts'
-import type { Verdict } from './confirm.ts'
+import type { Confirmation } from './confirm.ts'
 import { type Context, LIST_TIMEOUT_MS } from './context.ts'
 import { fullName } from './messages.ts'
 import { RETRY_PAUSE_MS } from './rounds.ts'
@@ -29,7 +30,7 @@ export async function checkLostMembers(
   first: readonly Credential[],
   until: number | undefined,
   { search, list, say }: Context,
-): Promise<Pick<Verdict, 'exits' | 'hasWarned'>> {
+): Promise<Pick<Confirmation, 'exits' | 'hasWarned'>> {
   let teams = findTeams(first, search.subject)
   while (until && performance.now() < until && teams.some(mayHaveLostMember)) {
     await sleep(Math.min(RETRY_PAUSE_MS, until - performance.now()))
@@ -41,7 +42,10 @@ export async function checkLostMembers(
     // The revocation of any member would report the same.
     const { credential, members, isNamed } = team
     return (
-      (until && isNamed && members === 0 && judgeSurvivors(credential.status, `${fullName(credential)}: `)) ||
+      (until &&
+        isNamed &&
+        members === 0 &&
+        judgeSurvivors(judgeKeptSessions(credential.status), `${fullName(credential)}: `)) ||
       []
     )
   })
@@ -63,10 +67,10 @@ function findTeams(listed: readonly Credential[], subject: Subject): Team[] {
 }
 
 function mayHaveLostMember({ credential, members, isNamed }: Team): boolean {
-  const { reportedMembers, mayHaveLostMembers = false } = credential.status
+  const { reportedMembers, mayHaveLostMembers = false, lockedAt } = credential.status
   if (reportedMembers !== undefined) return mayHaveLostMembers || reportedMembers > members
-  // Without a report on the team, as after its AccountSet was deleted, an empty list proves nothing.
-  return isNamed && members === 0 && isUnapplied(credential)
+  // Without a report on the team, as after its AccountSet was deleted, an empty list proves nothing. A lock does.
+  return isNamed && members === 0 && isUnapplied(credential) && lockedAt === undefined
 }
 
 const describeLostMember = ({ credential }: Team, isError: boolean) => ({

@@ -1,10 +1,10 @@
 /** The messages of `--person` and `--everyone`: why Credentials were not revoked, and the final summary. */
 import type { Credential } from '../../client/client.ts'
+import { judgeAmong, mayLogIn, type Verdict } from '../../client/verdict.ts'
 import { shellWord } from '../../core/text.ts'
 import { suggestByUsername } from '../by-username.ts'
 import type { RevokeAll } from '../command-line.ts'
 import type { Attempt } from '../exit-codes.ts'
-import { isUnapplied } from '../wait.ts'
 import { findNearNames, isKnown, isOtherSpelling, namesIn, passwordStateOf } from './choose.ts'
 
 /** The command, with its defaults filled in. */
@@ -55,11 +55,15 @@ const suggest = (names: readonly string[]): string[] =>
 export function warnOfDoubts(search: Search, listed: readonly Credential[]): string[] {
   const { subject } = search
   if (!('person' in subject)) return []
-  const hasPassword = (person: string) => listed.some((each) => passwordStateOf(each, { person }) === 'live')
+  const judge = judgeAmong(listed, Date.now())
+  const hasPassword = (person: string) =>
+    listed.some((each) => passwordStateOf(each, { person }) !== 'unrelated' && mayLogIn(judge(each)))
   const spellings = namesIn(listed).filter(
     (name) => isOtherSpelling(name, subject.person) && hasPassword(name),
   )
-  const overwritten = listed.filter((each) => passwordStateOf(each, subject) === 'overwritten')
+  const overwritten = listed.filter(
+    (each) => passwordStateOf(each, subject) === 'overwritten' && mayLogIn(judge(each)),
+  )
   return [
     ...spellings.map(
       (name) =>
@@ -84,13 +88,10 @@ export const explainNewPasswords = (search: Search): string[] => [
 export const warnOfLogin = (credential: Credential): string =>
   `warning: Login ${credential.spec.deliverTo} uses ${fullName(credential)}. If the Login now reports Revoked, change its spec.rotation.request`
 
-export function warnOfUnconfirmed(credential: Credential): string {
-  const doubt = isUnapplied(credential) ? 'has not applied' : 'has not confirmed'
-  return `warning: ${fullName(credential)} was revoked earlier, but the engine ${doubt} that, so the password may still work. Leave out --wait=0 to see why`
+export function warnOfUnfinished(credential: Credential, verdict: Verdict): string {
+  const left = mayLogIn(verdict) ? 'a password may still work' : 'a session may remain'
+  return `warning: ${fullName(credential)} was revoked earlier, but ${left}: ${verdict.message}`
 }
-
-export const suggestBlock = (search: Search): string =>
-  `${describeSubject(search)} may be able to mint again. To prevent that in teams, add --block.`
 
 export const SUGGEST_WAIT =
   'Accounts that were already revoked were not checked. Leave out --wait=0 to revoke them again, in case a user was unlocked manually.'

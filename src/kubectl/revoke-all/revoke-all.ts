@@ -2,6 +2,7 @@
 
 import { lacksAccountSet } from '../../client/applied.ts'
 import type { Credential } from '../../client/client.ts'
+import { judgeAmong, mayHaveAccess } from '../../client/verdict.ts'
 import { sleep } from '../../core/time-limit.ts'
 import { BLOCK_SETTLES_MS } from '../../credentials/team/block.ts'
 import type { Connection } from '../connection.ts'
@@ -9,18 +10,18 @@ import { EXIT, type ExitCode } from '../exit-codes.ts'
 import type { Io } from '../io.ts'
 import { adviseOnOpenSessions, adviseOnPoolers } from '../open-sessions.ts'
 import { WHAT_NEXT } from '../output.ts'
-import { isApplied, isUnapplied } from '../wait.ts'
+import { isUnapplied } from '../wait.ts'
 import { blockPerson } from './block.ts'
 import { needsRepeat, orderForComparison, passwordStateOf } from './choose.ts'
-import { awaitEngines, findSurvivors, firstLineOf, judgeWithoutWait, reportBlockers } from './confirm.ts'
+import { awaitEngines, firstLineOf, judgeWithoutWait, reportBlockers } from './confirm.ts'
 import { type Context, createContext, LIST_TIMEOUT_MS } from './context.ts'
+import { adviseOnBlock } from './existing-blocks.ts'
 import { checkLostMembers } from './lost-members.ts'
 import {
   explainUnknownName,
   fullName,
   type Search,
   SUGGEST_WAIT,
-  suggestBlock,
   summarize,
   warnOfDoubts,
   warnOfLogin,
@@ -57,6 +58,8 @@ export async function revokeAll(search: Search, connection: Connection, io: Io):
       ? await blockAndRevoke(subject.person, listed.value, connection, context)
       : await revokeSubject(listed.value, context)
   cancelWarning?.()
+  if ('person' in subject)
+    for (const line of await adviseOnBlock(subject.person, listed.value, search, connection)) say(line)
   return [...codes, ...exits].toSorted((one, other) => one - other)[0] ?? EXIT.done
 }
 
@@ -99,7 +102,6 @@ async function revokeSubject(listed: readonly Credential[], context: Context): P
   const { revoked, repeated, failed } = progress
   reportFailures(progress, context)
   say(summarize(search, { ...counts, revoked: revoked.size, repeated: repeated.size, failed: failed.size }))
-  if ('person' in search.subject && !search.block) say(suggestBlock(search))
   return [...exits, ...[...failed.values()].map(({ code }) => code)]
 }
 
@@ -132,16 +134,20 @@ async function revokeAndConfirm(first: readonly Credential[], context: Context) 
   const revokedBefore = first
     .filter((each) => passwordStateOf(each, subject) === 'revoked')
     .filter((each) => !revoked.has(fullName(each)) && !failed.has(fullName(each)))
+  const judge = judgeAmong(first, Date.now())
+  const unmanaged = new Set(revokedBefore.filter((each) => judge(each).reason === 'SessionsNotManaged'))
+  for (const line of adviseOnUnmanaged([...unmanaged])) say(line)
+  const isUnfinished = (each: Credential) => mayHaveAccess(judge(each)) && !unmanaged.has(each)
   const earlier = revokedBefore.filter((each) => repeated.has(fullName(each)) || isUnfinished(each))
   const until = endOfWait(search)
   const lost = await checkLostMembers(first, until, context)
-  const verdict = until
+  const result = until
     ? await awaitEngines({ progress, earlier, until, revokeListed }, context)
-    : judgeWithoutWait(progress, earlier, context)
+    : judgeWithoutWait(progress, earlier, judge, context)
   if (!waitMs && revokedBefore.some((each) => needsRepeat(each, subject) && !isUnfinished(each)))
     say(SUGGEST_WAIT)
-  const hasWarned = verdict.hasWarned || lost.hasWarned || hasDoubts || context.hasServerWarned()
-  return { ...verdict, exits: [...verdict.exits, ...lost.exits], progress, hasWarned }
+  const hasWarned = result.hasWarned || lost.hasWarned || hasDoubts || context.hasServerWarned()
+  return { ...result, exits: [...result.exits, ...lost.exits], progress, hasWarned }
 }
 
 function reportFailures({ failed }: Progress, { say }: Context): void {
@@ -149,9 +155,6 @@ function reportFailures({ failed }: Progress, { say }: Context): void {
   for (const { code, lines } of failed.values())
     if (code !== EXIT.unknown) for (const hint of lines.slice(1)) say(hint)
 }
-
-const isUnfinished = (credential: Credential): boolean =>
-  !isApplied(credential) || findSurvivors(credential).length > 0
 
 function adviceAfter(progress: Progress, { search, hasServerWarned }: Context): string[] {
   const revoked = [...progress.revoked.values()]
@@ -163,10 +166,12 @@ function adviceAfter(progress: Progress, { search, hasServerWarned }: Context): 
     if (revoked.length > 0 && !isInDoubt) advice.push(WHAT_NEXT.revoke)
     advice.push(...adviseOnPoolers(revoked.map(({ status }) => status)))
   }
-  const unmanaged = revoked.filter(({ spec }) => spec.accountSet === undefined)
-  if (unmanaged.length === 0) return advice
+  return [...advice, ...adviseOnUnmanaged(revoked.filter(({ spec }) => spec.accountSet === undefined))]
+}
+
+function adviseOnUnmanaged(unmanaged: readonly Credential[]): string[] {
+  if (unmanaged.length === 0) return []
   return [
-    ...advice,
     `No AccountSet keeps ${unmanaged.map(fullName).join(', ')}.`,
     ...adviseOnOpenSessions(unmanaged.map(({ spec }) => spec)),
   ]

@@ -1,10 +1,12 @@
 /** Revokes the passwords that a list shows, and retries the failures that may be transient. */
 
-import { findBlocker } from '../../client/applied.ts'
+import { findBlocker, lacksAccountSet } from '../../client/applied.ts'
 import type { Condition, Credential, Issued } from '../../client/client.ts'
+import { judgeAmong, type Verdict } from '../../client/verdict.ts'
 import { forEachLimited } from '../../core/concurrency.ts'
 import { sleep } from '../../core/time-limit.ts'
 import { EXIT, type Exit, WORTH_RETRYING } from '../exit-codes.ts'
+import { isLocked } from '../locked.ts'
 import { needsRepeat, passwordStateOf } from './choose.ts'
 import type { Context } from './context.ts'
 import { explainDelivered, fullName, type Search } from './messages.ts'
@@ -28,6 +30,8 @@ export interface Progress {
   readonly toRepeat: Set<string>
   /** What keeps an AccountSet from applying a revocation of this run. */
   readonly blockers: Map<string, Condition>
+  /** The accounts that need no AccountSet to apply their revocation, because its deletion has locked them. */
+  readonly locked: Map<string, Verdict>
   /** The responses for the accounts that their AccountSet no longer lists. */
   readonly removed: Map<string, Issued['status']>
 }
@@ -40,6 +44,7 @@ export function createProgress(listed: readonly Credential[], { subject, waitMs,
     failed: new Map(),
     toRepeat: new Set(repeats.map(fullName)),
     blockers: new Map(),
+    locked: new Map(),
     removed: new Map(),
   }
 }
@@ -74,9 +79,10 @@ const mayBeTransient = ({ code }: Exit): boolean => WORTH_RETRYING.includes(code
 async function revokeListed(
   listed: readonly Credential[],
   atOnce: number,
-  { revoked, repeated, failed, toRepeat, blockers, removed }: Progress,
+  { revoked, repeated, failed, toRepeat, blockers, locked, removed }: Progress,
   { search, revoke, report }: Context,
 ): Promise<void> {
+  const judge = judgeAmong(listed, Date.now())
   await forEachLimited(listed, atOnce, async (credential) => {
     const name = fullName(credential)
     const passwordState = passwordStateOf(credential, search.subject)
@@ -88,11 +94,14 @@ async function revokeListed(
     revoked.delete(name)
     repeated.delete(name)
     blockers.delete(name)
+    locked.delete(name)
     const answer = await revoke(credential)
     if (!answer.ok) return void failed.set(name, answer)
     toRepeat.delete(name)
     const blocker = findBlocker(answer.value)
-    if (blocker) blockers.set(name, blocker)
+    const verdict = judge(credential)
+    if (lacksAccountSet(blocker) && isLocked(verdict)) locked.set(name, verdict)
+    else if (blocker) blockers.set(name, blocker)
     if (answer.value.status.isRemoved) removed.set(name, answer.value.status)
     if (isRepeat) return void repeated.add(name)
     revoked.set(name, credential)

@@ -3,6 +3,7 @@
  * still be connected to an account whose current password belongs to someone else.
  */
 import type { Credential } from '../../client/client.ts'
+import { judgeAmong, mayHaveAccess } from '../../client/verdict.ts'
 import { adviseOnOpenSessions, adviseOnPoolers } from '../open-sessions.ts'
 import { type Place, revokeCommand } from '../revoke-command.ts'
 import { isUnapplied } from '../wait.ts'
@@ -18,7 +19,10 @@ type History = Credential['status']['history']
 export function warnOfSessions(search: Search, listed: readonly Credential[]): string[] {
   const { subject } = search
   if (!('person' in subject)) return []
-  const others = listed.filter((each) => passwordStateOf(each, subject) === 'unrelated')
+  const judge = judgeAmong(listed, Date.now())
+  const others = listed.filter(
+    (each) => passwordStateOf(each, subject) === 'unrelated' && mayHaveAccess(judge(each)),
+  )
   const hasMinted = (credential: Credential) =>
     sinceLastRevoke(credential).some((entry) => isMintBy(subject.person, entry, credential))
   const unknown = others.filter((each) => !hasMinted(each) && hasLostMints(each))
@@ -45,12 +49,13 @@ export function warnOfReplacedSession(place: Place, credential: Credential): str
 }
 
 /**
- * Returns the history entries since the last revocation. The newest revocations do not count while the engine reports
- * that it has not applied them.
+ * Returns the history entries since the last revocation, for an account that somebody may still use. If that account is
+ * revoked, its newest revocations have therefore not ended everything, and do not count.
  */
 function sinceLastRevoke(credential: Credential): History {
-  const { history } = credential.status
-  const firstApplied = isUnapplied(credential) ? history.findIndex((entry) => !isRevoke(entry)) : 0
+  const { history, password } = credential.status
+  const isUnfinished = password.origin === 'Revoked' || isUnapplied(credential)
+  const firstApplied = isUnfinished ? history.findIndex((entry) => !isRevoke(entry)) : 0
   const applied = history.slice(Math.max(firstApplied, 0))
   const last = applied.findIndex(isRevoke)
   return last < 0 ? applied : applied.slice(0, last)
@@ -73,7 +78,7 @@ function warnOfSession(search: Search, credential: Credential): string {
 
 function howToTerminate(place: Place, credential: Credential): string[] {
   const { metadata, spec, status } = credential
-  // The revocation is stored but has not been applied yet.
+  // Another revocation would change nothing.
   if (status.password.origin === 'Revoked') return []
   const loser = spec.deliverTo ? `Login ${spec.deliverTo}` : (status.password.by ?? 'its holder')
   const terminatesSessions = spec.accountSet !== undefined && !status.keepsSessions

@@ -3,9 +3,11 @@
  * thousand watches.
  */
 import type { Credential } from '../../client/client.ts'
+import { judgeAmong, type Verdict } from '../../client/verdict.ts'
 import { createAlarm, timeLimit } from '../../core/time-limit.ts'
 import type { Called } from '../calls.ts'
 import { EXIT } from '../exit-codes.ts'
+import { describeLock, isLocked } from '../locked.ts'
 import {
   cannotTell,
   finishedRemoval,
@@ -39,10 +41,11 @@ export async function waitForAll(
 
   function hear(listed: readonly Credential[]): void {
     const byName = new Map(listed.map((each) => [fullName(each), each]))
+    const judge = judgeAmong(listed, Date.now())
     for (const before of pending) {
       const name = fullName(before)
       const removal = byName.has(name) ? undefined : removed.get(name)
-      const outcome = removal ? finishedRemoval(removal) : judge(before, byName.get(name))
+      const outcome = removal ? finishedRemoval(removal) : findResult(before, byName.get(name), judge)
       results.set(name, typeof outcome === 'string' ? notYet(outcome) : outcome)
       if (typeof outcome !== 'string') pending.delete(before)
     }
@@ -69,7 +72,13 @@ export async function waitForAll(
  * Returns the result for one revoked account, or the reason to keep waiting. Any revocation counts, including a later
  * one by someone else.
  */
-function judge({ spec }: Credential, now: Credential | undefined): Waited | string {
+function findResult(
+  { spec }: Credential,
+  now: Credential | undefined,
+  judge: (credential: Credential) => Verdict,
+): Waited | string {
   if (!now) return cannotTell(spec.accountSet ? hasLeft(spec.accountSet) : 'the Credential is gone')
+  const verdict = judge(now)
+  if (isLocked(verdict)) return { code: EXIT.done, report: describeLock(verdict) }
   return now.status.password.origin === 'Revoked' ? judgeApplied(now, spec.accountSet) : replacedBy(now)
 }

@@ -32,6 +32,12 @@ function clusterWith(onCreate?: (configMap: Anything) => Response | undefined) {
   async function respond(request: Request): Promise<Response> {
     if (request.url.endsWith('/selfsubjectreviews'))
       return Response.json({ status: { userInfo: { username: 'li' } } }, { status: 201 })
+    if (request.method === 'GET') {
+      const found = created.find(({ metadata }) =>
+        request.url.endsWith(`/${metadata.namespace}/configmaps/${metadata.name}`),
+      )
+      return found ? Response.json(found) : statusOf(404, 'NotFound', 'none')
+    }
     const configMap = await request.json()
     const answer = onCreate?.(configMap)
     if (!answer && !request.url.includes('dryRun=All')) created.push(configMap)
@@ -117,6 +123,33 @@ test('blocks a name that no Credential has, but does not hide a typing error', a
   expect([code, created.length]).toEqual([4, 1])
   expect(stderr).toMatch(/Did you mean jane\?.*jnae is blocked.*kubectl delete/s)
 })
+
+test('reports that another spelling is not blocked, until it is', async () => {
+  const listed = [team(), member('Maria.Lopez@Example.org', 'marias')]
+  const { respond: onCluster } = clusterWith()
+  const blockName = (name: string) => revokeAmong(listed, [`--person=${name}`, '--block'], { onCluster })
+  expect(await blockName('maria.lopez@example.org')).toMatchObject({
+    code: 4,
+    live: ['marias'],
+    stderr: expect.stringMatching(
+      /^maria.lopez@example.org is blocked .*^warning: Maria.Lopez@Example.org is not blocked/ms,
+    ),
+  })
+  await blockName('Maria.Lopez@Example.org')
+  expect((await blockName('maria.lopez@example.org')).stderr).not.toContain('is not blocked')
+})
+
+test.each([
+  ['-n=db', /\njane is blocked from minting in the teams of the namespace db\.\n$/],
+  ['-A', /\njane may be able to mint again.* add --block\.\n$/],
+])(
+  'revoking a person again with %s reports whether their block covers those teams',
+  async (flag, lastLine) => {
+    const [listed, { respond: onCluster }] = [items(), clusterWith()]
+    await revokeAmong(listed, BLOCK, { onCluster })
+    expect((await revokeAmong(listed, ['--person=jane', flag], { onCluster })).stderr).toMatch(lastLine)
+  },
+)
 
 test('keeps a username with odd characters in the ConfigMap, and out of the printed command', async () => {
   const person = "oidc:o'hara $(id)\u001b"

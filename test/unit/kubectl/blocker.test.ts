@@ -1,5 +1,7 @@
 /** What the real mint service and the plugins report if an AccountSet cannot apply a revocation. No operator runs. */
 import { describe, expect, test } from 'vitest'
+import { toTimestamp } from '../../../src/core/text.ts'
+import { LOCKED_AT } from '../../../src/credentials/secret/locked-at.ts'
 import { callOver } from '../../support/in-memory/app-over.ts'
 import { syncCluster, TENANT } from '../../support/in-memory/sync-cluster.ts'
 import { declareTeam } from '../../support/in-memory/team-secret.ts'
@@ -38,12 +40,15 @@ async function start(status?: object, answerForSets?: () => Response) {
     (await callOver(cluster, 'POST', `credentials/${TEAM}/${verb}`, TENANT, spec)).body.status
   await call('mint')
 
+  const rights = { mayList: true }
   let afterList: (() => Promise<unknown>) | undefined
   const afterEachList = (change: () => Promise<unknown>) => {
     afterList = change
   }
 
   async function toMintService(request: Request): Promise<Response> {
+    if (request.url.includes('/configmaps/')) return statusOf(404, 'NotFound', 'none')
+    if (!rights.mayList && request.url.includes('/credentials?')) return FORBIDDEN()
     const [, path = ''] = request.url.split(`/namespaces/${TENANT}/`)
     const { spec } = JSON.parse((await request.text()) || '{}')
     const { status, body, warning } = await callOver(cluster, request.method, path, TENANT, spec)
@@ -69,7 +74,42 @@ async function start(status?: object, answerForSets?: () => Response) {
     })
   const deleteSecret = async () =>
     cluster.admin.remove(`/api/v1/namespaces/${TENANT}/secrets/${(await readOwn()).metadata.name}`)
-  return { call, revoke, readReason, isRevoked, recover, deleteSecret, setStatus, afterEachList }
+  /** Records the lock as the operator does after a deletion. */
+  const lock = () =>
+    cluster.admin.change(`/api/v1/namespaces/${TENANT}/secrets/${TEAM}.account`, ({ metadata }: Anything) => {
+      metadata.annotations[LOCKED_AT] = toTimestamp(Date.now())
+    })
+  const runJob = (afterMint: () => Promise<unknown>) => {
+    const respond = async (request: Request) => {
+      if (request.url.includes('/revoke') && !request.url.includes('dryRun')) await afterMint()
+      return toMintService(request)
+    }
+    const args = [
+      TEAM,
+      '--wait=0',
+      '-n',
+      TENANT,
+      '--group=core.cozystack.io',
+      '--',
+      process.execPath,
+      '-e',
+      '',
+    ]
+    return runAgainst(respond, 'mint', args)
+  }
+  return {
+    call,
+    revoke,
+    rights,
+    lock,
+    runJob,
+    readReason,
+    isRevoked,
+    recover,
+    deleteSecret,
+    setStatus,
+    afterEachList,
+  }
 }
 
 const FORBIDDEN = () => statusOf(403, 'Forbidden', 'no')
@@ -187,6 +227,49 @@ describe.each(['--person=jane', `--everyone ${TEAM}`])(
     })
   },
 )
+
+describe('after the deletion of the AccountSet has locked the team', () => {
+  const ENDED = { code: 0, stderr: expect.stringContaining('access has ended') }
+
+  test.each([TEAM, '--person=jane', `--everyone ${TEAM}`].flatMap((line) => [line, `${line} --wait=0`]))(
+    'kubectl revoke %s exits with 0, and so does a second run',
+    async (line) => {
+      const { revoke, lock } = await start()
+      await lock()
+      const [first, second] = [await revoke(line), await revoke(line)]
+      expect([first, second.code]).toMatchObject([ENDED, 0])
+      expect(first.stderr + second.stderr).not.toMatch(/still work|may be left/)
+    },
+  )
+
+  test.each(['', ' --wait=0'])('so does kubectl revoke --id%s', async (wait) => {
+    const { call, revoke, lock } = await start()
+    const line = `${TEAM} --id=${(await call('mint')).id}${wait}`
+    await lock()
+    expect([await revoke(line), await revoke(line)]).toMatchObject([ENDED, ENDED])
+  })
+
+  test('--everyone passes even if no member has a Secret', async () => {
+    const { revoke, lock, deleteSecret } = await start()
+    await Promise.all([lock(), deleteSecret()])
+    expect(await revoke(`--everyone ${TEAM}`)).toMatchObject({ code: 0 })
+  })
+
+  test("the password may work for a caller who cannot read the team's Credential", async () => {
+    const { revoke, lock, rights } = await start()
+    await lock()
+    rights.mayList = false
+    expect(await revoke(TEAM)).toMatchObject({ code: 8, stderr: expect.stringContaining('still works') })
+  })
+
+  test('the cleanup after a command succeeds, which it does not before', async () => {
+    const { runJob, lock } = await start()
+    expect([await runJob(async () => undefined), await runJob(lock)]).toMatchObject([
+      { code: 8 },
+      { code: 0 },
+    ])
+  })
+})
 
 test('only a revoked Credential has the reason AccountSetMissing, because a Login waits for Pending during a restore', async () => {
   const { call, readReason } = await start()

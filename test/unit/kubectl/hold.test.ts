@@ -83,6 +83,15 @@ test('reports a password that has expired as expired', async () => {
   await interrupt()
 })
 
+test('reports a password that the deletion of its AccountSet has ended', async () => {
+  const status = { password: { id: 'a', origin: 'Minted' }, history: [{}], lockedAt: '2026-03-01T12:00:00Z' }
+  const read = async () => ({ ok: true, value: { spec: {}, status } as unknown as Credential }) as const
+  const { output, interrupt, connect } = hold({ id: 'a' }, { tunnel: TUNNEL, read })
+  await connect()
+  expect(output.said.at(-1)).toMatch(/^The password no longer works: .* AccountSet was deleted/)
+  await interrupt()
+})
+
 test.each([
   ['Revoked', 'The password has been revoked by root. For a new one'],
   ['Minted', 'The password has been replaced by root. For a new one'],

@@ -56,7 +56,7 @@ describe('--person', () => {
   test('with --wait=0, succeeds without a write if all is revoked already', async () => {
     const items = two().map((each) => write(each, 'Revoke', 'admin'))
     const { code, stderr, requests } = await revokeAmong(items, [...JANE, NO_WAIT])
-    expect([code, requests.length]).toEqual([0, 1])
+    expect([code, requests.map(({ method }) => method)]).toEqual([0, ['GET', 'GET']])
     expect(stderr).toMatch(
       /^.* Leave out --wait=0 to revoke them again.*\nNothing to revoke: jane has no live password in the namespace db.\n.*--block.\n$/,
     )
@@ -148,6 +148,14 @@ describe('an account that somebody else has minted after the person', () => {
     expect(await said(write(item, 'Mint', 'li'))).toMatch(/^Nothing to revoke/)
   })
 
+  test('stays listed after a revocation that keeps sessions, but not after a lock', async () => {
+    const [revoked, locked] = [write(afterJane(), 'Revoke', 'admin'), afterJane()]
+    revoked.status.keepsSessions = true
+    Object.assign(locked.status, { conditions: PENDING, lockedAt: 'now' })
+    expect(await said(revoked)).toMatch(/^warning: jane has minted shop\/web,.* may still have a session/)
+    expect(await said(locked)).toMatch(/^Nothing to revoke/)
+  })
+
   test.each([
     [
       { accountSet: undefined },
@@ -206,7 +214,7 @@ describe('the summary does not report a password as invalid', () => {
     const item = reporting(write(mintedBy('jane', 'a'), 'Revoke', 'admin'), 'Unknown')
     expect(await revokeAmong([item], [...JANE, NO_WAIT])).toMatchObject({
       code: 0,
-      stderr: expect.stringMatching(/^warning: db\/a .* has not confirmed .*\nNothing new to revoke/),
+      stderr: expect.stringMatching(/^warning: db\/a .* is not confirmed: .*\nNothing new to revoke/),
     })
   })
 
@@ -308,9 +316,8 @@ describe('an account that is already revoked', () => {
     const ofLogin = write(mintedBy('jane', 'web-a', { deliverTo: 'shop/orders' }), 'Revoke', 'helper')
     await revokeAmong([ofLogin], JANE)
     expect(operations(ofLogin)).toEqual(['Revoke', 'Mint'])
-    expect(
-      (await revokeAmong([revokedMember()], [...JANE, '--wait', '--dry-run=server'])).requests,
-    ).toHaveLength(1)
+    const { requests } = await revokeAmong([revokedMember()], [...JANE, '--wait', '--dry-run=server'])
+    expect(requests.map(({ method }) => method)).toEqual(['GET', 'GET'])
   })
 })
 
@@ -453,6 +460,19 @@ describe('failures', () => {
 })
 
 const GITHUB = 'github:repo:acme@1/shop@11:ref:refs/heads/main'
+const guest = (name: string) => `${name}#EXT#@acme.onmicrosoft.com`
+
+test.each([
+  [guest('jnae_example.org'), guest('jane_example.org'), true],
+  [guest('robert_example.org'), guest('jane_example.org'), false],
+  ['bob', 'tom', false],
+  [GITHUB, GITHUB.replace('shop', 'shops'), true],
+  [GITHUB, GITHUB.replace('shop', 'billing'), false],
+  ['deployer', 'system:serviceaccount:ci:deployer', true],
+])('the unknown name %s leads to the suggestion %s: %s', async (person, other, isSuggested) => {
+  const { stderr } = await revokeAmong([member(other, 'a')], [`--person=${person}`])
+  expect(stderr.includes('Did you mean')).toBe(isSuggested)
+})
 
 test.each([
   [GITHUB, 'github:repo:acme@1/blog@12:ref:refs/heads/main', false],
@@ -467,6 +487,10 @@ test.each([
   ['jane@example.org', 'system:serviceaccount:ci:jane', false],
   [GITHUB, 'https://token.actions.githubusercontent.com#repo:acme@1/shop@11:ref:refs/heads/main', true],
   ['jane@example.org', 'oidc:Jane@example.com', true],
+  [guest('jane_example.org'), guest('robert_example.org'), false],
+  [guest('jane_doe_example.org'), guest('jane_roe_example.org'), false],
+  [guest('jane_example.org'), 'Jane@example.org', true],
+  ['https://example.org/jane/', 'https://example.org/robert/', false],
 ])('--person=%s suspects that %s is the same person: %s', async (person, other, isSuspected) => {
   const { stderr, live } = await revokeAmong(
     [member(person, 'a'), member(other, 'b')],
