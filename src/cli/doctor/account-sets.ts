@@ -9,7 +9,6 @@ import { checkAccountSet } from '../check/account-set.ts'
 import { readAccountSet } from '../check/account-set-manifest.ts'
 import { age } from '../shared/cluster/reader.ts'
 import { quote } from '../shared/manifests/sentences.ts'
-import { checkDeletedSets } from './deleted-sets.ts'
 import { type CheckResult, error, fine, MAX_TEXT_BYTES, orOk, PATIENCE_MS, warning } from './finding.ts'
 import { type Installation, KUBECTL, servedNamespaces, servesNamespace, upgrade } from './installation.ts'
 import type { Live } from './live.ts'
@@ -20,22 +19,19 @@ import { toResults } from './outcomes.ts'
  * found, or the user may not see it.
  */
 export function checkAccountSets(
-  { accountSets, accounts, input, entries }: Live,
+  { accountSets, input, entries }: Live,
   installation: Installation | undefined,
   chartUpgrade?: string,
 ): readonly CheckResult[] {
   const manifestOf = (set: AccountSet) => entries.get(set)?.accountSet ?? readAccountSet({ ...set })
-  const found = [
-    ...accountSets.flatMap((set) => [
-      ...checkProgress(set, installation, chartUpgrade),
-      ...askForClientTls(set),
-      ...warnOfSharedUsers(set),
-      ...warnOfStrayUsers(set),
-      ...warnOfRepeatedRepairs(set),
-      ...toResults('accountset', set.metadata, checkAccountSet(manifestOf(set), input)),
-    ]),
-    ...checkDeletedSets(accounts, accountSets),
-  ]
+  const found = accountSets.flatMap((set) => [
+    ...checkProgress(set, installation, chartUpgrade),
+    ...askForClientTls(set),
+    ...warnOfSharedUsers(set),
+    ...warnOfStrayUsers(set),
+    ...warnOfRepeatedRepairs(set),
+    ...toResults('accountset', set.metadata, checkAccountSet(manifestOf(set), input)),
+  ])
   if (accountSets.length === 0) return found
   return [...orOk(`AccountSets: ${accountSets.length}`, found), ...accountSets.flatMap(listOtherUsers)]
 }

@@ -1,5 +1,6 @@
 /** Runs the `check` rules on live accounts, plus the checks that require a cluster. */
 
+import { mayLogIn, type Verdict } from '../../client/verdict.ts'
 import type { Json } from '../../core/json.ts'
 import { identifyDeclarer } from '../../credentials/secret/ownership.ts'
 import { readCredential, type StoredCredential } from '../../credentials/view/view.ts'
@@ -11,10 +12,16 @@ import { age, type ClusterReader } from '../shared/cluster/reader.ts'
 import { type CheckResult, error, orOk, PATIENCE_MS, warning } from './finding.ts'
 import type { Live } from './live.ts'
 import { toResults } from './outcomes.ts'
+import type { Judged } from './verdicts.ts'
 
-export async function checkAccounts(reader: ClusterReader, live: Live): Promise<readonly CheckResult[]> {
+export async function checkAccounts(
+  reader: ClusterReader,
+  live: Live,
+  judged: readonly Judged[],
+): Promise<readonly CheckResult[]> {
   const { accounts, neighbors, input } = live
   const objectsIn = serveObjects(reader, live)
+  const verdicts = new Map(judged.map(({ secret, verdict }) => [secret, verdict]))
   const found: CheckResult[] = []
   for (const secret of accounts) {
     const credential = readCredential(secret)
@@ -25,8 +32,9 @@ export async function checkAccounts(reader: ClusterReader, live: Live): Promise<
       ? toResults('secret', secret.metadata, checkSecret({ ...secret }, input))
       : []
     found.push(...remarks)
-    if (credential && !remarks.some(({ level }) => level === 'error'))
-      found.push(...(await checkCredential(credential, objectsIn(credential.stored.namespace))))
+    const verdict = verdicts.get(secret)
+    if (credential && verdict && !remarks.some(({ level }) => level === 'error'))
+      found.push(...(await checkCredential(credential, verdict, objectsIn(credential.stored.namespace))))
   }
   for (const entry of neighbors)
     found.push(...toResults(entry.kind.toLowerCase(), entry, checkWriter(entry.object, input)))
@@ -57,12 +65,18 @@ function serveObjects(reader: ClusterReader, { neighbors }: Live): (namespace: s
   })
 }
 
+const NEWER_PASSWORD: Partial<Record<Verdict['password'], string>> = {
+  Works: ' The user can still log in with a newer one.',
+  MayWork: ' The user may still have a newer one.',
+}
+
 /**
  * Reports a password that is not applied. It runs the mint service's own code on the objects that the user can read,
  * which also works on Knative.
  */
 async function checkCredential(
   { stored, view }: StoredCredential,
+  verdict: Verdict,
   objects: Objects,
 ): Promise<readonly CheckResult[]> {
   const object = `credential/${view.metadata.name} in ${stored.namespace}`
@@ -76,12 +90,12 @@ async function checkCredential(
       'correct the object that this message names (docs/people/password-status.md#the-applied-condition)'
     found.push(error('NotApplied', object, `the password is not applied: ${message}`, remedy))
   } else if (reason === 'Stale' && !report?.isEndedByDeletion) {
-    const newer = report?.hasOtherPassword ? ' The user can still log in with a newer one.' : ''
+    const newer = NEWER_PASSWORD[verdict.password] ?? ''
     const problem = `the password is not applied, because it was minted before a revocation.${newer} Mint a new password, or revoke the account (docs/operations/backup-and-restore.md#revoked-passwords)`
     found.push(
       error('StalePassword', object, problem, `kubectl revoke -n ${stored.namespace} ${view.metadata.name}`),
     )
-  } else if (reason === 'Pending' && stored.at && age(stored.at) > PATIENCE_MS) {
+  } else if (reason === 'Pending' && mayLogIn(verdict) && stored.at && age(stored.at) > PATIENCE_MS) {
     const remedy =
       'check that the operator and the database are running (docs/people/password-status.md#the-applied-condition)'
     found.push(warning('NotAppliedYet', object, `since ${stored.at}, ${message}`, remedy))

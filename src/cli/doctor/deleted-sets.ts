@@ -1,37 +1,35 @@
 /** Reports what deleted AccountSets have left behind. Their account Secrets outlive them. */
 
-import { textAt } from '../../core/json.ts'
+import { mayHaveAccess } from '../../client/verdict.ts'
 import { ACCOUNT_SET_LABEL } from '../../core/labels.ts'
 import { shortList } from '../../core/lists.ts'
-import { readCredential } from '../../credentials/view/view.ts'
 import type { AccountSet } from '../../k8s/crds/account-set.ts'
-import type { StoredSecret } from '../../k8s/objects.ts'
 import { type CheckResult, warning } from './finding.ts'
+import type { Judged } from './verdicts.ts'
 
 export function checkDeletedSets(
-  accounts: readonly StoredSecret[],
+  accounts: readonly Judged[],
   sets: readonly AccountSet[],
 ): readonly CheckResult[] {
   const existing = new Set(sets.map(({ metadata }) => `${metadata.name} in ${metadata.namespace}`))
-  const setOf = ({ metadata }: StoredSecret) => textAt(metadata.labels, ACCOUNT_SET_LABEL)
-  const bySet = Map.groupBy(accounts.filter(setOf), (each) => `${setOf(each)} in ${each.metadata.namespace}`)
+  const bySet = Map.groupBy(
+    accounts.filter(({ view }) => view.spec.accountSet),
+    ({ view }) => `${view.spec.accountSet} in ${view.metadata.namespace}`,
+  )
   return [...bySet]
     .filter(([name]) => !existing.has(name))
-    .map(([name, secrets]) => describe(name, listLeftPasswords(secrets)))
+    .map(([name, left]) => describe(name, listLeftPasswords(left)))
 }
 
 /**
  * Lists the Credentials whose password is meant to end, but whose user the operator is not known to have locked. An expired
  * password counts too, because nothing has applied its revocation.
  */
-function listLeftPasswords(secrets: readonly StoredSecret[]): readonly string[] {
-  const views = secrets.flatMap((secret) => readCredential(secret)?.view ?? [])
-  const locked = new Set(views.flatMap(({ metadata, status }) => (status.lockedAt ? metadata.name : [])))
-  return views
-    .filter(({ metadata, spec }) => !locked.has(spec.team ?? metadata.name))
-    .filter(({ spec, status }) => spec.person ?? status.history.find(isMint)?.expiresAt)
-    .map(({ metadata }) => metadata.name)
-}
+const listLeftPasswords = (accounts: readonly Judged[]): readonly string[] =>
+  accounts
+    .filter(({ verdict }) => mayHaveAccess(verdict))
+    .filter(({ view: { spec, status } }) => spec.person ?? status.history.find(isMint)?.expiresAt)
+    .map(({ view }) => view.metadata.name)
 
 const isMint = ({ operation }: { readonly operation: string }): boolean => operation === 'Mint'
 
@@ -41,8 +39,8 @@ function describe(name: string, left: readonly string[]): CheckResult {
     return warning(
       'PasswordsLeft',
       `accountset/${name}`,
-      `is gone, and the operator has not locked the users of ${shortList(left)}. Their passwords may still work, even after they have expired or been revoked`,
-      `if it was deleted more than a few minutes ago, create the AccountSet again and wait until it is Ready. To lock these users, delete it again while the operator is running. ${cleanUp}`,
+      `is gone, and the operator has not confirmed that it has locked the users of ${shortList(left)}. Their passwords and sessions may still work, even after they have expired or been revoked`,
+      `if it was deleted more than a few minutes ago, create the AccountSet again and wait until it is Ready. To lock these users, delete it again while the operator is running. With allowOpenSessions or an unlisted replica, terminate their sessions yourself, and then delete their account Secrets. ${cleanUp}`,
     )
   return warning(
     'AccountSetMissing',

@@ -20,6 +20,7 @@ import {
   checkProvider,
 } from './cluster.ts'
 import { checkDefinitions } from './definitions.ts'
+import { checkDeletedSets } from './deleted-sets.ts'
 import { checkExpiry, checkOverdue } from './expiry.ts'
 import {
   arrange,
@@ -60,6 +61,7 @@ import { checkServer, type DirectServer, skipServer } from './server.ts'
 import { checkApi, checkCaBundles, checkCertificate, checkRequest } from './serving.ts'
 import { checkTunnel } from './tunnels.ts'
 import { findUnguardedServiceAccounts } from './unguarded.ts'
+import { judgeAccounts } from './verdicts.ts'
 
 /** Collects findings. A call that fails aborts only its own check. */
 function createReport() {
@@ -298,7 +300,8 @@ async function examineAccounts(
       checkTeamPermissions(reader, installation, namespacesOf(withTeams), chartUpgrade),
     )
   }
-  await run('overdue', () => checkOverdue(accounts))
+  const judged = await judgeAccounts(accounts, accountSets ?? [])
+  await run('overdue', () => checkOverdue(judged, accountSets !== undefined))
   const subjects = {
     accounts,
     names,
@@ -310,9 +313,13 @@ async function examineAccounts(
     readLive(reader, subjects, (read) => attempt('accounts', read)),
   )
   if (!live) return
-  if (secrets) await run('accounts', () => checkAccounts(reader, live))
+  if (secrets) await run('accounts', () => checkAccounts(reader, live, judged))
   if (secrets) await run('definitions', () => checkDefinitions(reader, live, installation, namespace))
-  if (accountSets) await run('account-sets', () => checkAccountSets(live, installation, chartUpgrade))
+  if (accountSets)
+    await run('account-sets', () => [
+      ...checkAccountSets(live, installation, chartUpgrade),
+      ...checkDeletedSets(judged, accountSets),
+    ])
   for (const set of accountSets ?? []) {
     await run('account-sets', () => checkTunnel(reader, set))
     await run('account-sets', () => checkAdminToken(reader, set))

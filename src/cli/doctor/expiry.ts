@@ -1,9 +1,9 @@
 /** Checks that passwords are revoked at their expiry time (docs/people/password-expiry.md) and that the sweep runs. */
 
 import type { V1CronJob } from '@kubernetes/client-node'
+import { EXPIRY_SLACK_MS } from '../../client/verdict.ts'
 import { findScheduleProblem, nextScheduled } from '../../controllers/logins/schedule.ts'
 import { shellWord } from '../../core/text.ts'
-import { credentialNamedBy } from '../../credentials/naming.ts'
 import { readExpiryTime, readMaxTtl } from '../../credentials/secret/expiry-time.ts'
 import type { StoredSecret } from '../../k8s/objects.ts'
 import { age, type ClusterReader } from '../shared/cluster/reader.ts'
@@ -20,9 +20,7 @@ import {
 } from './installation.ts'
 import { checkPods } from './pods.ts'
 import { SERVING } from './serving.ts'
-
-/** How late a run may be: a pod has to start, and clocks differ. */
-const SLACK_MS = 180_000
+import type { Judged } from './verdicts.ts'
 
 export async function checkExpiry(
   reader: ClusterReader,
@@ -118,19 +116,19 @@ async function checkCronJob(
   const since = Date.now() - age(lastSuccessfulTime ?? metadata?.creationTimestamp)
   const due = findScheduleProblem(spec) ? undefined : nextScheduled(spec, since)
   const hasFailed = active.length === 0 && age(lastScheduleTime) < age(lastSuccessfulTime) - 1000
-  if (!hasFailed && Date.now() < (due ?? Number.POSITIVE_INFINITY) + SLACK_MS) return [fine(name)]
+  if (!hasFailed && Date.now() < (due ?? Number.POSITIVE_INFINITY) + EXPIRY_SLACK_MS) return [fine(name)]
   const causes = (await checkPods(reader, workload)).filter(({ level }) => level === 'error')
   if (causes.length > 0) return causes
   const problem = `${hasFailed ? 'its last run failed' : 'it is late'}; the last success: ${lastSuccessfulTime ?? 'never'}`
   return [error('CronJobFailing', name, problem, `${KUBECTL} describe ${name}`, ['rights', 'network'])]
 }
 
-export const checkOverdue = (secrets: readonly StoredSecret[]): readonly CheckResult[] =>
-  secrets.flatMap((secret) => {
-    const [deadline, name] = [readExpiryTime(secret), credentialNamedBy(secret.metadata.name)]
-    if (!deadline || !name || age(deadline) < SLACK_MS) return []
-    const { namespace } = secret.metadata
-    const problem = `its password should have expired at ${deadline}, but still works`
+/** Only an AccountSet reports that an end date has been applied. Without `hasSets`, the check is limited to TTLs. */
+export const checkOverdue = (accounts: readonly Judged[], hasSets: boolean): readonly CheckResult[] =>
+  accounts.flatMap(({ secret, view, verdict }) => {
+    if (verdict.reason !== 'Overdue' || !(hasSets || readExpiryTime(secret) === verdict.end)) return []
+    const { name, namespace } = view.metadata
+    const problem = `its password should have expired at ${verdict.end}, but may still work`
     const remedy = `kubectl revoke -n ${namespace} ${name}`
     return error('Overdue', `credential/${name} in ${namespace}`, problem, remedy, [
       ...SERVING,

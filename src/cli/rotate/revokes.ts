@@ -1,12 +1,14 @@
 /** `--leaked`: revokes the accounts of a Login and determines the outcome of each revocation. */
 
 import { reasonOf } from '../../client/applied.ts'
+import { judgeAccess, judgeKeptSessions } from '../../client/verdict.ts'
 import { within } from '../../controllers/logins/reconcile/services.ts'
 import { adviseOnPooler } from '../../core/pooler.ts'
 import { describeUnchecked, UNLISTED_REPLICAS } from '../../core/unchecked-replicas.ts'
 import { accountNames, fullName, type Login, type Name } from '../../k8s/crds/login.ts'
 import { EXIT as PLUGIN_EXIT } from '../../kubectl/exit-codes.ts'
-import { findNoEffect, isApplied, judgeApplied } from '../../kubectl/wait.ts'
+import { describeLock, isLocked } from '../../kubectl/locked.ts'
+import { findNoEffect, judgeApplied } from '../../kubectl/wait.ts'
 import { findOwnership, recordedIds, recordedPasswords } from './ownership.ts'
 import type { RotateServices } from './services.ts'
 
@@ -128,14 +130,13 @@ export async function judgeRevoke({ mintonce }: RotateServices, revoke: Revoke):
   if (revoke.oldId !== undefined && status.password.id === revoke.oldId)
     return { is: 'failed', text: 'something has restored the old password' }
 
+  const verdict = judgeAccess(read.value, { now: Date.now() })
+  if (isLocked(verdict)) return { is: 'applied', text: describeLock(verdict) }
   if (status.uncheckedReplicas)
     return {
       is: 'unchecked',
       text: `the revocation is applied on the primary. ${describeUnchecked(status.uncheckedReplicas)}`,
     }
-
-  if (status.hasUnlistedReplicas && isApplied(read.value))
-    return { is: 'survivors', text: `the old password is revoked. ${UNLISTED_REPLICAS}` }
 
   // The Login controller may have minted the account since. Without an unchecked replica, an applied password proves that
   // the preceding revocation is complete.
@@ -147,11 +148,12 @@ export async function judgeRevoke({ mintonce }: RotateServices, revoke: Revoke):
   if (result.code !== PLUGIN_EXIT.done)
     return { is: 'failed', text: `the revocation is stored, but ${result.but}` }
 
-  if (spec.accountSet === undefined || result.keepsSessions)
-    return {
-      is: result.keepsSessions ? 'survivors' : 'applied',
-      text: `the old password is revoked. ${OPEN_SESSIONS}`,
-    }
+  // This ignores the sessions of a retired dual password, because revoking the other one has terminated them.
+  const kept = judgeKeptSessions(status)
+  if (kept?.reason === 'UnlistedReplicas')
+    return { is: 'survivors', text: `the old password is revoked. ${UNLISTED_REPLICAS}` }
+  if (kept || spec.accountSet === undefined)
+    return { is: kept ? 'survivors' : 'applied', text: `the old password is revoked. ${OPEN_SESSIONS}` }
   if (status.clientHost) {
     const ended = 'the old password is revoked and its sessions on the server are terminated'
     return { is: 'applied', text: `${ended}. ${adviseOnPooler(status.clientHost)}` }

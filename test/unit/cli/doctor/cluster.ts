@@ -40,6 +40,7 @@ function live(manifest: Anything): Anything {
   each.metadata = {
     namespace: 'default',
     uid: 'uid',
+    resourceVersion: '1',
     generation: 1,
     creationTimestamp: ago(DAY),
     ...each.metadata,
