@@ -204,8 +204,10 @@ function judgeSessions(credential: Credential, ended: Finding): Finding {
 
 function findKeptSessions({ keepsSessions, hasUnlistedReplicas }: SessionFacts): Finding | undefined {
   if (keepsSessions) return ['SessionsKept', SESSIONS_STAY]
-  return hasUnlistedReplicas && ['UnlistedReplicas', toClause(UNLISTED_REPLICAS)]
+  return hasUnlistedReplicas && ['UnlistedReplicas', NOT_EVERY_SERVER]
 }
+
+const NOT_EVERY_SERVER = `the revocation does not reach every server. ${UNLISTED_REPLICAS}`
 
 const RETIRED: Finding = [
   'SessionsKept',

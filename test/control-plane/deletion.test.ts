@@ -15,6 +15,7 @@ import {
   setsIn,
   startAccountSetPlace,
 } from '../support/control-plane/account-set-place.ts'
+import { ENDED, probeAfterVerdict, readVerdict } from '../support/control-plane/verdicts.ts'
 import { startMariadb } from '../support/databases/mysql.ts'
 import { openPartition } from '../support/databases/partition.ts'
 import { startPostgresql } from '../support/databases/postgresql.ts'
@@ -135,11 +136,16 @@ async function openSite(
     const { status: login } = Object(minted).value
     const session = await server.connect(login.username, login.password)
     onTestFinished(session.close)
-    const access = async () => ({
+    const address = { namespace, name: `orders.${account}`, username: String(login.username) }
+    const probe = async () => ({
       password: await logsIn(server, login),
       session: await session.query('SELECT 1').then(Boolean, () => false),
     })
-    return { username: String(login.username), access }
+    return {
+      username: address.username,
+      access: () => probeAfterVerdict(place.mintonce, address, probe),
+      verdict: () => readVerdict(place.mintonce, address),
+    }
   }
 
   await create()
@@ -178,6 +184,7 @@ async function openSite(
 const IN = { password: true, session: true }
 const OUT = { password: false, session: false }
 const accessOf = (...holders: readonly Holder[]) => Promise.all(holders.map(({ access }) => access()))
+const verdictsOf = (...holders: readonly Holder[]) => Promise.all(holders.map(({ verdict }) => verdict()))
 
 async function findDeletedSets(namespace: string): Promise<readonly Anything[]> {
   const { stdout } = await runCommand([
@@ -218,6 +225,7 @@ describe.each(ENGINES)('on $engine', { timeout: 300_000 }, ({ engine, start, pri
       return items.flatMap(({ metadata, status }: Anything) => (status.lockedAt ? metadata.name : [])).sort()
     }
     expect(await listLocked()).toEqual(['orders.analysts', 'orders.jane'])
+    expect(await verdictsOf(web, jane, member)).toEqual(['MayWork', ENDED, ENDED])
 
     await site.create()
     await site.reaches('Applied')
@@ -230,6 +238,7 @@ describe.each(ENGINES)('on $engine', { timeout: 300_000 }, ({ engine, start, pri
         })
     expect((await site.status()).conditions).toMatchObject([{ type: 'Ready', status: 'True' }])
     expect(await listLocked()).toEqual([])
+    expect(await verdictsOf(web, jane, member)).toEqual(['Works', ENDED, ENDED])
     expect(await accessOf(web, jane, member)).toEqual([IN, OUT, OUT])
     expect(await accessOf(await site.hold('jane'), await site.hold('analysts'))).toEqual([IN, IN])
     expect(await site.status()).not.toHaveProperty('repairs')
@@ -434,11 +443,13 @@ describe.each(ENGINES)('on $engine', { timeout: 300_000 }, ({ engine, start, pri
       await site.remove()
       await site.operator.reports('Locked')
       expect(await accessOf(...holders)).toEqual([OUT, OUT, IN])
+      expect(await verdictsOf(...holders)).toEqual([ENDED, ENDED, 'MayWork'])
 
       await site.create()
       await site.reaches('Applied')
       expect((await site.credential('orders.short-b')).status.conditions[0].reason).toBe('Stale')
       expect(await accessOf(await site.hold('short-a'), ...holders)).toEqual([IN, OUT, OUT, IN])
+      expect(await verdictsOf(...holders)).toEqual(['Works', ENDED, 'Works'])
     },
   )
 })

@@ -13,6 +13,7 @@ import {
   setsIn,
   startAccountSetPlace,
 } from '../support/control-plane/account-set-place.ts'
+import { ENDED, probeAfterVerdict, readVerdict } from '../support/control-plane/verdicts.ts'
 import { startMariadb } from '../support/databases/mysql.ts'
 import { startPostgresql } from '../support/databases/postgresql.ts'
 import { type DatabaseServer, type Login, newPassword, runOnce } from '../support/databases/server.ts'
@@ -114,7 +115,14 @@ async function openSite(server: DatabaseServer) {
       if (!read.ok) throw new Error(read.failure.message)
       return read.value
     }
-    return { ...status, show, access: await hold({ password: '', ...status }) }
+    const account = { ...addressOf(name), username: status.username }
+    const probe = await hold({ password: '', ...status })
+    return {
+      ...status,
+      show,
+      access: () => probeAfterVerdict(place.mintonce, account, probe),
+      verdict: () => readVerdict(place.mintonce, account),
+    }
   }
 
   return {
@@ -184,6 +192,7 @@ describe.concurrent.each([
     ]
   }
   const checkAll = () => Promise.all(holders.map(({ access }) => access()))
+  const judgeAll = () => Promise.all(holders.map(({ verdict }) => verdict()))
   const all = <T>(value: T) => holders.map(() => value)
   const showAll = () => Promise.all(holders.map(({ show }) => show()))
   const listExpiries = async () => (await showAll()).map(findExpiry)
@@ -204,11 +213,13 @@ describe.concurrent.each([
       await applyEndDate(notAfter)
       expect(await listExpiryTimes()).toEqual(all(notAfter))
       expect([await site.adopted(), ...(await checkAll())]).toEqual([IN, ...all(IN)])
+      expect(await judgeAll()).toEqual(all('Works'))
 
       await becomes(listExpiries, all(expect.any(String)))
       for (const expiredAt of await listExpiries())
         expect(Date.parse(expiredAt ?? '') - Date.parse(notAfter)).toSatisfy((ms) => ms >= 0 && ms < 10_000)
       await becomes(checkAll, all(OUT))
+      await becomes(judgeAll, all(ENDED))
       await becomes(site.adopted, OUT)
       expect(await staff.access()).toEqual(IN)
       await site.becomesReady()
@@ -226,6 +237,7 @@ describe.concurrent.each([
     await applyEndDate(notAfter)
     expect([await site.adopted(), ...(await checkAll())]).toEqual([OUT, ...all(OUT)])
     expect(await listExpiries()).toEqual(all(expect.any(String)))
+    expect(await judgeAll()).toEqual(all(ENDED))
 
     const former = holders
     await mintAll()
@@ -244,12 +256,14 @@ describe.concurrent.each([
       // Only PostgreSQL has VALID UNTIL.
       expect(await checkAll()).toEqual(all({ password: engine !== 'postgresql', session: true }))
       expect((await showAll()).map(({ status }) => status.password.overdue)).toEqual(all(true))
+      expect(await judgeAll()).toEqual(all('MayWork'))
 
       await site.setEndDate(undefined)
       operator = await startOperator(engine)
       await site.becomesReady()
       await becomes(listExpiries, all(expect.any(String)))
       await becomes(checkAll, all(OUT))
+      await becomes(judgeAll, all(ENDED))
     },
   )
 
@@ -293,13 +307,14 @@ describe.concurrent.each([
       )
       await Promise.all([...names, 'staff'].map(site.deleteSecret))
       await becomes(areSetElsewhere, all(true))
-      expect(await checkAll()).toEqual(all(IN))
+      expect([await checkAll(), await judgeAll()]).toEqual([all(IN), all('Works')])
 
       await sleep(NOTICE_MS + 1000)
       // Instead of waiting for a resync.
       await restart()
       await becomes(checkAll, all(OUT))
       await becomes(areSetElsewhere, all(undefined))
+      expect(await judgeAll()).toEqual(all('None'))
       await site.becomesReady()
       expect([await staff.access(), (await site.readStatus()).repairs]).toEqual([IN, undefined])
     }

@@ -130,7 +130,8 @@ export async function judgeRevoke({ mintonce }: RotateServices, revoke: Revoke):
   if (revoke.oldId !== undefined && status.password.id === revoke.oldId)
     return { is: 'failed', text: 'something has restored the old password' }
 
-  const verdict = judgeAccess(read.value, { now: Date.now() })
+  // The passwords of a Login never expire, so the time does not matter.
+  const verdict = judgeAccess(read.value, { now: 0 })
   if (isLocked(verdict)) return { is: 'applied', text: describeLock(verdict) }
   if (status.uncheckedReplicas)
     return {

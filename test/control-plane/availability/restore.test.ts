@@ -4,6 +4,7 @@ import { dirname, join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { afterAll, beforeAll, expect, type TestContext, test, vi } from 'vitest'
 import { IS_USUAL_RUN } from '../../sizes.ts'
+import { ENDED, readVerdict } from '../../support/control-plane/verdicts.ts'
 import { codeOf } from '../../support/pages/code.ts'
 import { succeed } from '../../support/processes/command.ts'
 import { repeat } from '../import-application.ts'
@@ -96,6 +97,13 @@ async function deploy(engine: Engine, dualPassword: boolean, context: TestContex
           return read.ok ? read.value.status.conditions?.[0]?.reason : read.failure.message
         }),
       ),
+    /** `uris` are those of `mintForPeople`. */
+    judgePeople: (uris: readonly string[]) =>
+      Promise.all(
+        PEOPLE.map((name, index) =>
+          readVerdict(mintonce, { namespace: id, name, username: new URL(uris[index] ?? '').username }),
+        ),
+      ),
     async listWarnings(): Promise<readonly string[]> {
       const { items } = await admin.get(`/api/v1/namespaces/${id}/events?fieldSelector=type=Warning`)
       return items.map(({ reason }: { reason: string }) => reason)
@@ -149,7 +157,8 @@ test.concurrent.for(RESTORES)(
   'revoked passwords stay revoked: %s',
   async ([, engine, isDual, isEmptied], context) => {
     const shop = await deploy(engine, isDual, context)
-    const revoked = [await shop.readUri(), ...(await shop.mintForPeople())]
+    const people = await shop.mintForPeople()
+    const revoked = [await shop.readUri(), ...people]
     const restoreOlder = await shop.backUp()
     await shop.run('mintonce', 'rotate', 'orders', '--wait')
     revoked.push(await shop.readUri(), ...(await shop.mintForPeople()))
@@ -163,6 +172,8 @@ test.concurrent.for(RESTORES)(
       if (isEmptied) await shop.loseCluster()
       await restore()
       await vi.waitFor(async () => expect(await shop.readReasonsOfPeople()).toEqual(['Stale', 'Stale']), SOON)
+      // The status does not show whether a member has a newer password.
+      expect(await shop.judgePeople(people)).toEqual([ENDED, 'MayWork'])
       await expectRecovery(shop, [...revoked, before])
     }
 
@@ -176,6 +187,7 @@ test.concurrent.for(RESTORES)(
     await restoreWith(restoreOlder)
     expect(await shop.followDoctor()).toHaveLength(PEOPLE.length)
     await shop.becomesHealthy()
+    expect(await shop.judgePeople(people)).toEqual([ENDED, ENDED])
     for (const uri of await shop.mintForPeople()) await shop.logIn(uri)
     expect(await stopTrying()).toEqual([])
   },
@@ -221,6 +233,8 @@ test.concurrent.for(SHAPES)(
     await restore()
     await shop.becomesHealthy()
     await vi.waitFor(async () => expect(await shop.readReasonsOfPeople()).toEqual(['Applied', 'Stale']), SOON)
+    expect(await shop.judgePeople(people)).toEqual(['Works', ENDED])
+    await expect(shop.logIn(people[1] ?? '')).rejects.toThrow(NO_LOGIN)
     await shop.serveRequests()
     await ofJane?.query('SELECT 1')
     expect([await shop.readUri(), shop.failures]).toEqual([before, []])

@@ -48,7 +48,8 @@ export async function startCluster(atEnd: AtEnd) {
   )
   atEnd(logins.stop)
 
-  const [direct, worker] = [await startEntry(api), await workerd({ ...api, stop: async () => undefined })]
+  const direct = await startEntry(api, { MINTONCE_EXPIRY: 'timer' })
+  const worker = await workerd({ ...api, stop: async () => undefined })
   for (const { stop } of [direct, worker]) atEnd(stop)
   await kubectl('create serviceaccount pipeline')
   await kubectl(

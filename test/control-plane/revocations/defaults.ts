@@ -4,7 +4,9 @@ import { test } from 'vitest'
 import { DIRECT_GROUP } from '../../../src/kubectl/server/options.ts'
 import { GROUP } from '../../support/control-plane/aggregated.ts'
 import { confirmation } from '../../support/control-plane/confirmation.ts'
+import { ENDED, readVerdict } from '../../support/control-plane/verdicts.ts'
 import { installPostgresql } from '../../support/databases/postgresql.ts'
+import { eventually } from '../../support/eventually.ts'
 import { decode } from '../../support/kube.ts'
 import { NEITHER, statusShows } from './blockers.ts'
 import type { Cluster } from './cluster.ts'
@@ -65,6 +67,18 @@ export function testDefaults(getCluster: () => Cluster): void {
       await site.setReplicas([])
       await expect.poll(async () => (await site.readStatus()).replicas?.unlisted).toBeUndefined()
       await succeeding(kubectl('revoke', 'orders.reports'))
+
+      await site.cluster.admin.change(site.setPath, ({ spec }) => delete spec.server.replicas)
+      await statusShows(site, '"unlisted"')
+      const { credential, holder, verdict } = await holdAsMember(site)
+      await deleteSet(site)
+      await site.awaitReplay()
+      expect(await holder.findSurvivors(), 'a session survives the lock').toEqual({
+        password: false,
+        session: true,
+      })
+      expect(await verdict()).toBe('MayWork')
+      expect(await kubectl('revoke', credential)).toMatchObject({ result: 8 })
     },
   )
 
@@ -155,7 +169,46 @@ export function testDefaults(getCluster: () => Cluster): void {
     await expect
       .poll(() => cluster.mintonce.get({ namespace: site.namespace, name }))
       .toMatchObject({ failure: { code: 404 } })
+
+    const reports = { namespace: site.namespace, name: 'orders.reports' }
+    const expiring = await site.hold(
+      Object(await cluster.mintonce.mint(reports, { expirationSeconds: 30 })).value.status,
+    )
+    await expect.poll(() => readVerdict(cluster.mintonce, reports), { message: 'an expiry' }).toBe(ENDED)
+    expect(await expiring.findSurvivors()).toEqual(NEITHER)
+
+    const locked = await holdAsMember(site)
+    await deleteSet(site)
+    expect([await locked.verdict(), await locked.holder.findSurvivors()]).toEqual([ENDED, NEITHER])
+    for (const line of [
+      '--person analysts@example.org',
+      '--everyone orders.analysts',
+      ...['', ...Object.values(cluster.serverFlags)].map((flags) => `${locked.credential} ${flags}`),
+    ])
+      expect(await kubectl('revoke', line), line).toEqual({
+        result: 0,
+        messages: expect.stringContaining('access has ended'),
+      })
+
+    await kubectl('revoke', '--person analysts@example.org --block')
+    for (const flags of ['', ...Object.values(cluster.serverFlags)])
+      expect((await kubectl('revoke', `--person analysts@example.org ${flags}`)).messages, flags).toContain(
+        'analysts@example.org is blocked',
+      )
   })
+}
+
+async function holdAsMember(site: Site) {
+  const { login, credential } = await mint(site, 'analysts')
+  const verdict = () => readVerdict(site.cluster.mintonce, { namespace: site.namespace, name: credential })
+  await eventually('the password is judged to work', async () => (await verdict()) === 'Works')
+  return { credential, verdict, holder: await site.hold(login) }
+}
+
+/** Deletes the AccountSet, and waits until the operator has locked its members. */
+async function deleteSet({ cluster, setPath, operator }: Site): Promise<void> {
+  await cluster.admin.remove(setPath)
+  await eventually('the members are locked', async () => operator.output().includes('"outcome":"Locked"'))
 }
 
 /** Lets the user `writer` mint and revoke, but not read. */

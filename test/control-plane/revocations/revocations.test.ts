@@ -1,9 +1,10 @@
 /**
- * Crosses every way to revoke with every blocker, and compares each report with a real login and an open session. The
- * API server, PostgreSQL, the controllers and the commands are real.
+ * Crosses every way to revoke with every blocker, and compares each report and verdict with a real login and an open session.
+ * The API server, PostgreSQL, the controllers and the commands are real.
  */
 import { afterAll, beforeAll, describe, test } from 'vitest'
 import { IS_USUAL_RUN } from '../../sizes.ts'
+import { ENDED, probeAfterVerdict, readVerdict } from '../../support/control-plane/verdicts.ts'
 import type { Anything } from '../../support/kube.ts'
 import { BLOCKERS, type Blocker, type Knowledge, NEITHER } from './blockers.ts'
 import { type AtEnd, type Cluster, startCluster } from './cluster.ts'
@@ -46,7 +47,8 @@ async function prepare(blocker: Blocker, atEnd: AtEnd) {
   const cells = await Promise.all(
     WAYS.map(async (way) => {
       const prepared = await way.prepare(site)
-      return { way, ...prepared, holder: await site.hold(prepared.login) }
+      const account = { namespace, name: prepared.credential ?? '' }
+      return { way, ...prepared, account, holder: await site.hold(prepared.login) }
     }),
   )
   const holders = cells.map(({ holder }) => holder)
@@ -59,6 +61,12 @@ const isComplete = (knows: Knowledge) =>
 
 const knowledgeBehind = (result: unknown, way: Way, { knows, isSlow }: Blocker): Knowledge =>
   isSlow && result === way.results.applied ? 'applied' : knows
+
+/** The verdict on a revoked account while the blocker is in place. */
+function verdictWith({ knows, isSlow }: Blocker): string {
+  if (knows === 'applied' || isSlow) return ENDED
+  return isComplete(knows) ? 'Ended, sessions MayRemain' : 'MayWork'
+}
 
 /** What the messages of a way must warn of. A way that does not wait can report only what is known beforehand. */
 function warningsOf({ waits }: Way, knows: Knowledge, { isSlow }: Blocker) {
@@ -90,13 +98,21 @@ test.concurrent.for(BLOCKERS.filter(({ isSample }) => isSample || !IS_USUAL_RUN)
         })
         .toMatchObject({ status: 'True' })
 
-    async function checkCell({ way, revoke, holder, credential }: (typeof cells)[number]): Promise<void> {
+    async function checkCell({
+      way,
+      revoke,
+      holder,
+      credential,
+      account,
+    }: (typeof cells)[number]): Promise<void> {
       const { result, messages } = await revoke(waitSeconds)
       const knows = knowledgeBehind(result, way, blocker)
       const completes = isComplete(knows)
-      // The operator does not wait for a standby that it does not know.
-      if (knows === 'unlisted') await site.awaitReplay()
-      const atItsEnd = await holder.findSurvivors()
+      const atItsEnd = await probeAfterVerdict(cluster.mintonce, account, async () => {
+        // The operator does not wait for a standby that it does not know.
+        if (knows === 'unlisted') await site.awaitReplay()
+        return holder.findSurvivors()
+      })
       const about = `${way.name}:\n${messages}`
       const reported = {
         ofPassword: PASSWORD_WARNING.test(messages),
@@ -121,10 +137,16 @@ test.concurrent.for(BLOCKERS.filter(({ isSample }) => isSample || !IS_USUAL_RUN)
       // Without a wait, the mint service has two seconds to read the AccountSet. Starting all the commands can take longer.
       for (const cell of cells.filter(({ way }) => !way.waits)) await checkCell(cell)
       await Promise.all(cells.filter(({ way }) => way.waits).map(checkCell))
-      for (const { way, holder, credential } of cells) {
+      for (const { way, holder, credential, account } of cells) {
         await expect.poll(holder.findSurvivors, { message: way.name }).toEqual(survivors)
         if (!credential) continue
         if (blocker.isSlow) await expectApplied(way, credential, SLOW)
+        await probeAfterVerdict(cluster.mintonce, account, holder.findSurvivors)
+        // The account of a Login may have a new password by now.
+        if (!way.entry.hasLogin)
+          await expect
+            .poll(() => readVerdict(cluster.mintonce, account), { message: way.name })
+            .toBe(verdictWith(blocker))
         const { conditions, keepsSessions, uncheckedReplicas } = (await readCredential(credential)).status
         const isQuietlyApplied = conditions[0].reason === 'Applied' && !keepsSessions && !uncheckedReplicas
         if (survivors !== NEITHER)
@@ -134,12 +156,16 @@ test.concurrent.for(BLOCKERS.filter(({ isSample }) => isSample || !IS_USUAL_RUN)
       await remove()
     }
 
-    for (const { way, holder, credential, expectRecovery } of cells) {
+    for (const { way, holder, credential, account, expectRecovery } of cells) {
       const about = { message: way.name }
       await expect.poll(holder.findSurvivors, about).toEqual(NEITHER)
       await expect(holder.session.query('SELECT 1'), way.name).rejects.toThrow()
       await expectRecovery?.()
-      if (credential) await expectApplied(way, credential)
+      if (!credential) continue
+      await expectApplied(way, credential)
+      await expect
+        .poll(() => readVerdict(cluster.mintonce, account), about)
+        .toBeOneOf(way.entry.hasLogin ? [ENDED, 'Works'] : [ENDED])
     }
     if (traffic) expect(await traffic.stop()).toEqual([])
   },

@@ -395,6 +395,19 @@ describe('--leaked', () => {
     expect(await run(LEAKED)).toMatchObject({ code: 3, stderr: expect.stringMatching(/open sessions stay/) })
   })
 
+  test('counts the lock of a deleted AccountSet as a revocation', async () => {
+    const { hooks, run } = await start()
+    hooks.editCredential = (credential) => {
+      inSet(credential)
+      if (credential.metadata.name !== 'a') return
+      const conditions = [{ type: 'Applied', status: 'False', reason: 'AccountSetMissing', message: 'why' }]
+      Object.assign(credential.status, { conditions, lockedAt: '2020-01-01T00:00:00Z' })
+    }
+    const { stdout, stderr } = await run(LEAKED)
+    expect(stdout).toContain('db/a: access has ended')
+    expect(stderr).not.toContain('may still work')
+  })
+
   test('fails while a replica is unchecked, even if the account is applied', async () => {
     const { hooks, run } = await start()
     hooks.editCredential = (credential) =>
