@@ -53,7 +53,8 @@ export async function reviewAccess(
     ...findUnsearched(sets),
   ])
   const isEmpty = gaps.length + credentials.length + sets.length + logins.length === 0
-  const passwords = listPasswords(inventory)
+  const listed = listPasswords(inventory, at)
+  const passwords = listed.filter(({ state }) => state !== 'Ended')
   const report: Report = {
     isComplete: gaps.length === 0,
     at: toTimestamp(at),
@@ -61,6 +62,7 @@ export async function reviewAccess(
     person,
     apiGroup: mintService.group,
     passwords,
+    sessions: listed.filter(({ state }) => state === 'Ended'),
     grants: listGrants(bindings, indexTargets(inventory)),
     blocks: blocks.filter(isEffective),
     endDates: listEndDates(listEntries(sets)),

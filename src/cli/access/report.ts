@@ -1,4 +1,5 @@
 /** The report of `mintonce access`. `-o json` prints it as it is, so its field names are an interface. */
+import type { Verdict, VerdictReason } from '../../client/verdict.ts'
 import type { Finding } from '../../core/finding.ts'
 import type { Block } from '../../credentials/team/block.ts'
 
@@ -11,7 +12,10 @@ export interface Report {
   readonly person: string | undefined
   /** The API group that the mint service checks permissions in. */
   readonly apiGroup: string
+  /** The passwords that work or may work. */
   readonly passwords: readonly Password[]
+  /** The ended passwords whose sessions may remain. A full report has a note instead if the setup is the cause. */
+  readonly sessions: readonly Password[]
   readonly grants: readonly Grant[]
   readonly blocks: readonly ListedBlock[]
   readonly endDates: readonly EndDate[]
@@ -23,13 +27,15 @@ export interface Report {
   readonly notes: readonly string[]
 }
 
-/** A password that works or may work. */
+/** A password that works or may work, or that has ended while its sessions may remain. */
 export interface Password {
   readonly namespace: string
   readonly credential: string
   readonly username: string
   /** `Works` only if the engine has confirmed it. */
-  readonly state: 'Works' | 'MayWork'
+  readonly state: Exclude<Verdict['password'], 'None'>
+  /** The reason for the state, as a code. */
+  readonly cause: VerdictReason
   readonly person: string | undefined
   readonly team: string | undefined
   readonly slot: number | undefined
@@ -40,8 +46,9 @@ export interface Password {
   readonly mintedBy: string | undefined
   readonly mintedAt: string | undefined
   readonly expiresAt: string | undefined
+  readonly endedAt: string | undefined
   readonly reason: string | undefined
-  /** Why the state is `MayWork`, or why the holder is unknown. */
+  /** What is in doubt, or why the holder is unknown. */
   readonly message: string | undefined
 }
 
