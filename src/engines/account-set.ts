@@ -1,6 +1,7 @@
 /** The AccountSet operator. It reports on each user in the AccountSet status. */
 import type { Failure } from '../core/failure.ts'
 import { textAt } from '../core/json.ts'
+import { withKeptAccess } from '../core/kept-access.ts'
 import { ONLY_LACKS_DATABASE } from '../core/missing-database.ts'
 import { adviseOnPooler } from '../core/pooler.ts'
 import { NAMED, oncePerList, oncePerObject, read, type Shaped } from '../core/shape.ts'
@@ -144,10 +145,15 @@ export const accountSet: Engine = {
     const found = object && readAccountSet(object)
     const lostRead = objects.failures?.find(({ reason }) => reason !== 'kube_forbidden')
     if (lostRead) return [judgeUnread(stored, lostRead)]
-    if (!found) return [judgeAbsent(stored, objects.areListsComplete?.() === true)]
-    return [withEndDate(object, stored, (current) => judgeFound(who, found, current))]
+    if (!found) return [withLastAccess(judgeAbsent(stored, objects.areListsComplete?.() === true), stored)]
+    const verdict = withEndDate(object, stored, (current) => judgeFound(who, found, current))
+    return [verdict.report?.isRemoved ? withLastAccess(verdict, stored) : verdict]
   },
 }
+
+/** Names the access level of a password that no AccountSet lists anymore. */
+const withLastAccess = (verdict: EngineVerdict, { access, value, isRevoked }: Stored): EngineVerdict =>
+  access && value && !isRevoked ? { ...verdict, message: withKeptAccess(verdict.message, access) } : verdict
 
 function judgeFound(who: string, found: Status, stored: Stored): EngineVerdict {
   const ofUser = withUnlistedReplicas(judgeStatus(who, found, stored), found, stored)

@@ -178,6 +178,8 @@ export interface Stored {
   readonly accountSet?: string | undefined
   /** The name of the team's Credential, if this is the Secret of a team or of one of its people. */
   readonly team?: string | undefined
+  /** What the AccountSet has last granted the user. */
+  readonly access?: string | undefined
 }
 
 export interface EngineVerdict {

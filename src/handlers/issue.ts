@@ -9,9 +9,11 @@ import { ACCOUNT_SET_LABEL } from '../core/labels.ts'
 import { isNotice, messageOf, type Warning } from '../core/notice.ts'
 import { fail, ok, type Result } from '../core/result.ts'
 import { timeLimit } from '../core/time-limit.ts'
-import type { Account, Target, UseCheck } from '../credentials/account.ts'
+import { type Account, secretWithRules, type Target, type UseCheck } from '../credentials/account.ts'
 import { grantTtl } from '../credentials/expiry/ttl.ts'
 import { readAccount } from '../credentials/find/find-account.ts'
+import { credentialNamedBy } from '../credentials/naming.ts'
+import { readAccess } from '../credentials/secret/access.ts'
 import { readAddress } from '../credentials/secret/address.ts'
 import { readTls } from '../credentials/secret/tls.ts'
 import { readTunnel } from '../credentials/secret/tunnel.ts'
@@ -142,7 +144,8 @@ async function admit(services: Services, c: Context<Env>, operation: Operation):
   const account = await findAccount()
   if (!account.ok) return account
   c.set('kind', account.value.application?.kind)
-  addLogFields(c, { username: account.value.member?.username })
+  const access = isRevoke ? undefined : readAccess(secretWithRules(account.value))
+  addLogFields(c, { username: account.value.member?.username, access })
   return ok({ operation, target, request: request.value, account: account.value })
 }
 
@@ -188,7 +191,9 @@ async function replacePassword(
   if (dryRun || issued.value.hadNothingToRevoke) return issued
 
   const { secret, issuedAt, expiresAt } = issued.value
-  addLogFields(c, { expiresAt, noEffect })
+  // An expiry, or a revocation by somebody else, names a member's own Credential instead of the team.
+  const own = account.member && credentialNamedBy(secret.metadata.name)
+  addLogFields(c, { account: own, expiresAt, noEffect })
   engines.written({ namespace: target.namespace, secretName: secret.metadata.name, at: issuedAt })
   return issued
 }

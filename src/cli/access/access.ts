@@ -1,7 +1,7 @@
 /** `mintonce access`: reads a cluster and its mint service, and reports who has a password and who can get one. */
 import type { Fetch } from '../../core/deps.ts'
 import { collect, finding } from '../../core/finding.ts'
-import { toTimestamp } from '../../core/text.ts'
+import { shellWord, toTimestamp } from '../../core/text.ts'
 import { createClusterReader } from '../shared/cluster/reader.ts'
 import type { MintService } from './credentials.ts'
 import {
@@ -11,6 +11,7 @@ import {
   isSameCluster,
   warnOfDeletedSets,
   warnOfIneffective,
+  warnOfOtherClusters,
   warnOfUnknownNames,
   warnOfUnready,
 } from './doubts.ts'
@@ -19,7 +20,8 @@ import { listGrants } from './grants.ts'
 import { readInventory } from './inventory.ts'
 import { listPasswords } from './passwords.ts'
 import { selectPerson } from './person.ts'
-import type { Report } from './report.ts'
+import type { ListedBlock, Report } from './report.ts'
+import { summarizeSessions } from './sessions.ts'
 import { indexTargets } from './targets.ts'
 
 interface Services {
@@ -29,12 +31,21 @@ interface Services {
   readonly now: () => number
 }
 
-const OTHER_WAYS =
-  "This report covers RBAC only. Other authorizers, such as a cloud's IAM, can give access too. So can the permission to create pods, to impersonate, or to change roles and bindings."
+interface Options extends Pick<Report, 'namespace' | 'person'> {
+  /** Selects the same cluster in a printed command. */
+  readonly kubectlFlags?: readonly string[]
+}
+
+/** What the bindings do not show of "What each kind of access allows" in docs/operations/security-and-permissions.md. */
+const OTHER_WAYS = [
+  'This report lists only the permissions that lead directly to a password.',
+  'It omits whoever may use pods/exec, create a pod or change a workload, create or read a token of a listed ServiceAccount, approve a client certificate, impersonate, or change roles and bindings.',
+  "It also omits other authorizers (such as a cloud's IAM), whoever has etcd, a backup, the mintonce-ca Secret, the URL of mintonce ui, or a verifier with a captured login, and whoever controls a node, the mint service, the front proxy, an OIDC issuer or the proxy of the web UI.",
+].join(' ')
 
 export async function reviewAccess(
   { fetch, mintService, now }: Services,
-  { namespace, person }: Pick<Report, 'namespace' | 'person'>,
+  { namespace, person, kubectlFlags = [] }: Options,
 ): Promise<Report> {
   const at = now()
   const inventory = await readInventory(createClusterReader(fetch), mintService, namespace)
@@ -63,14 +74,17 @@ export async function reviewAccess(
     apiGroup: mintService.group,
     passwords,
     sessions: listed.filter(({ state }) => state === 'Ended'),
-    grants: listGrants(bindings, indexTargets(inventory)),
-    blocks: blocks.filter(isEffective),
-    endDates: listEndDates(listEntries(sets)),
+    grants: listGrants(bindings, indexTargets(inventory, at)),
+    blocks: blocks
+      .filter(isEffective)
+      .map((block) => ({ ...block, liftCommand: toLiftCommand(block, kubectlFlags) })),
+    endDates: listEndDates(listEntries(sets), at),
     otherUsers: sets.flatMap(listOthers),
     warnings: [
       ...warnOfUnknownNames(inventory, namespace),
       ...blocks.filter((block) => !isEffective(block)).map(warnOfIneffective),
       ...warnOfUnready(sets),
+      ...warnOfOtherClusters(sets),
       ...warnOfDeletedSets(inventory, passwords),
     ],
     gaps,
@@ -82,8 +96,14 @@ export async function reviewAccess(
       ...(isSame === undefined
         ? [`No AccountSet confirms that ${url} belongs to the cluster of your kubeconfig.`]
         : []),
+      `The report is from ${toTimestamp(at)}.`,
       OTHER_WAYS,
     ],
   }
-  return person === undefined ? report : selectPerson(report, inventory, person)
+  return person === undefined
+    ? summarizeSessions(report, inventory)
+    : selectPerson(report, inventory, person, at)
 }
+
+const toLiftCommand = ({ namespace, configMap }: ListedBlock, flags: readonly string[]): string =>
+  ['kubectl', 'delete', 'configmap', configMap, '-n', namespace, ...flags].map(shellWord).join(' ')

@@ -3,6 +3,7 @@ import { findApplied } from '../../client/applied.ts'
 import type { Credential } from '../../client/client.ts'
 import { type Finding, finding } from '../../core/finding.ts'
 import { shortList } from '../../core/lists.ts'
+import { cutWords, toWords } from '../../core/person-names.ts'
 import { nameBlock } from '../../credentials/team/block.ts'
 import type { AccountSet } from '../../k8s/crds/account-set.ts'
 import { fullName } from '../../k8s/crds/login.ts'
@@ -11,13 +12,15 @@ import type { Inventory } from './inventory.ts'
 import type { ListedBlock, Password } from './report.ts'
 
 const ASK_DOCTOR = 'run "mintonce doctor"'
+const REVIEW_THERE = 'review that cluster too, because this report omits its passwords'
 
 /** Finds the accounts that exist according to an AccountSet or a Login, but that the mint service has not listed. */
 export function findUnlisted(inventory: Inventory, scope: string | undefined): readonly Finding[] {
   const { credentials, sets, logins, hasAllAccounts, isServed } = inventory
   if (!hasAllAccounts) return []
   const used = [...sets.map(({ metadata }) => metadata), ...logins.flatMap(({ accounts }) => accounts)]
-  const namespaces = new Set(scope ? [scope] : used.map(({ namespace }) => namespace))
+  // The mint service need not serve a namespace whose Logins use accounts elsewhere.
+  const namespaces = new Set(scope && used.length === 0 ? [scope] : used.map(({ namespace }) => namespace))
   const listed = new Map(credentials.map((each) => [fullName(each.metadata), each]))
   const members = Map.groupBy(
     credentials.filter(({ spec }) => spec.person !== undefined),
@@ -85,6 +88,39 @@ export const warnOfUnready = (sets: readonly AccountSet[]): readonly Finding[] =
     if (ready?.status !== 'False') return []
     const message = `AccountSet ${fullName(metadata)} is not ready (${ready.reason}), and its list of other users may be out of date`
     return finding('NotReady', message, ASK_DOCTOR)
+  })
+
+/** Warns about the AccountSets whose users get their passwords and revocations from another cluster, or from both. */
+export const warnOfOtherClusters = (sets: readonly AccountSet[]): readonly Finding[] =>
+  sets
+    .filter(
+      ({ status }) =>
+        status?.cluster?.isShared || status?.conditions?.some(({ reason }) => reason === 'OtherCluster'),
+    )
+    .map(({ metadata }) =>
+      finding(
+        'SharedUsers',
+        `another cluster holds the users of AccountSet ${fullName(metadata)}`,
+        REVIEW_THERE,
+      ),
+    )
+
+/** Warns about the users that a team of the same name has on the same server, but under another cluster's AccountSet. */
+export const warnOfForeignMembers = (sets: readonly AccountSet[]): readonly Finding[] =>
+  sets.flatMap(({ metadata, spec: { teams = [] }, status }) => {
+    // The users of this cluster's deleted AccountSets are strays.
+    const deleted = new Set(status?.strayUsers?.map(({ accountSet }) => accountSet))
+    const foreign = (status?.otherUsers?.orphaned ?? []).filter(({ accountSet }) => !deleted.has(accountSet))
+    return teams.flatMap((team) => {
+      // The part of the team's name for which every username has room: see `namePerson`.
+      const ofMember = new RegExp(`_${cutWords(toWords(team.name), 8)}\\w*_[0-9a-f]{8}(@|$)`)
+      const owners = new Set(
+        foreign.filter(({ name }) => ofMember.test(name)).map(({ accountSet }) => accountSet),
+      )
+      if (owners.size === 0) return []
+      const message = `the server of AccountSet ${fullName(metadata)} also has users of the team ${team.name} from another cluster (AccountSet ${shortList([...owners])})`
+      return finding('ForeignMembers', message, REVIEW_THERE)
+    })
   })
 
 /** Warns about the passwords that a deleted AccountSet has left. Nothing can revoke or expire them. */

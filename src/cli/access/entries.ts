@@ -1,25 +1,34 @@
 /** Reads what the AccountSets declare and report: the access and end date of each entry and team, and the other users. */
+import { findApplied } from '../../client/applied.ts'
 import type { Credential } from '../../client/client.ts'
-import { type AccountSet, listCredentials, type PrivilegeSpec } from '../../k8s/crds/account-set.ts'
+import { findKeptAccess } from '../../core/kept-access.ts'
+import { endDateOf } from '../../credentials/secret/end-date.ts'
+import { hasPassed } from '../../credentials/secret/expiry-time.ts'
+import {
+  type AccountSet,
+  describeAccess,
+  listCredentials,
+  type PrivilegeSpec,
+} from '../../k8s/crds/account-set.ts'
 import { fullName, type Name } from '../../k8s/crds/login.ts'
 import { countUnnamed, listOtherUsers } from '../../k8s/crds/other-users.ts'
-import { age } from '../shared/cluster/reader.ts'
 import type { EndDate, OtherUser } from './report.ts'
 
 /** A Credential that an AccountSet declares. */
 export interface Entry extends Name {
   readonly kind: EndDate['kind']
-  readonly spec: PrivilegeSpec & { readonly notAfter?: string }
+  readonly set: string
+  readonly spec: PrivilegeSpec & { readonly notAfter?: string; readonly deliverTo?: string }
 }
 
 export const listEntries = (sets: readonly AccountSet[]): readonly Entry[] =>
   sets.flatMap(({ metadata: { namespace, name: set }, spec: { accounts = [], teams = [] } }) => [
     ...accounts.flatMap((spec) =>
       listCredentials(set, spec).map(
-        ({ credential }): Entry => ({ namespace, name: credential, kind: 'Account', spec }),
+        ({ credential }): Entry => ({ namespace, name: credential, kind: 'Account', set, spec }),
       ),
     ),
-    ...teams.map((spec): Entry => ({ namespace, name: `${set}.${spec.name}`, kind: 'Team', spec })),
+    ...teams.map((spec): Entry => ({ namespace, name: `${set}.${spec.name}`, kind: 'Team', set, spec })),
   ])
 
 /** The name under which a Credential is declared and minted, which for a member is that of the team. */
@@ -31,19 +40,19 @@ export const entryOf = ({ metadata, spec }: Credential): Name => ({
 export const indexEntries = (entries: readonly Entry[]): ReadonlyMap<string, Entry> =>
   new Map(entries.map((entry) => [fullName(entry), entry]))
 
-export function describeAccess({
-  access,
-  role,
-  memberOf = [],
-  privileges = [],
-}: PrivilegeSpec): string | undefined {
-  const roles = [...(role ? [role] : []), ...memberOf].map((name) => `role ${name}`)
-  return [...(access ? [access] : []), ...roles, ...privileges].join(', ') || undefined
-}
+/** What the entry grants, or what the user has kept if no AccountSet lists it anymore. */
+export const findAccess = (
+  entry: Entry | undefined,
+  credential: Credential | undefined,
+): string | undefined =>
+  entry ? describeAccess(entry.spec) : findKeptAccess((credential && findApplied(credential)?.message) ?? '')
 
-export const listEndDates = (entries: readonly Entry[]): readonly EndDate[] =>
+export const hasEnded = (spec: { readonly notAfter?: string } | undefined, now: number): boolean =>
+  hasPassed(endDateOf(spec), now)
+
+export const listEndDates = (entries: readonly Entry[], now: number): readonly EndDate[] =>
   entries.flatMap(({ namespace, name, kind, spec: { notAfter } }) =>
-    notAfter ? { namespace, name, kind, notAfter, hasPassed: age(notAfter) >= 0 } : [],
+    notAfter ? { namespace, name, kind, notAfter, hasPassed: hasEnded({ notAfter }, now) } : [],
   )
 
 export function listOthers(set: AccountSet): readonly OtherUser[] {

@@ -2,7 +2,7 @@
 import { formatCsv } from '../../core/csv.ts'
 import { type Finding, toSentence } from '../../core/finding.ts'
 import { countOf } from '../../core/text.ts'
-import type { Grant, Report } from './report.ts'
+import type { Database, Grant, Report } from './report.ts'
 
 /** The control and bidirectional characters that `JSON.stringify` leaves as they are. A terminal would act on them. */
 const UNESCAPED = /[\u007f-\u009f\u202a-\u202e\u2066-\u2069]/g
@@ -30,12 +30,20 @@ const HEADINGS = [
   'Binding',
   'Role',
   'Message',
+  'Database',
+  'Access level',
 ] as const
 
 type Row = { readonly [Heading in (typeof HEADINGS)[number]]?: string | undefined }
 
 export const nameSubject = ({ name, namespace }: Grant['subject']): string =>
   namespace ? `${namespace}/${name}` : name
+
+/** The databases of a grant, with one for each row that shows it. */
+export function databasesOf({ databases }: Grant): readonly Database[] {
+  if (!databases) return [{ name: '*', access: '*' }]
+  return databases.length > 0 ? databases : [{ name: '', access: undefined }]
+}
 
 /** Writes one table for all sections. The gaps come first, so that nobody takes an incomplete file for a complete one. */
 export function toCsv(report: Report): string {
@@ -46,8 +54,8 @@ export function toCsv(report: Report): string {
   })
   const rows: readonly Row[] = [
     ...report.gaps.map(ofFinding('Gap')),
-    ...report.passwords.map((each) => ({
-      Section: 'Password',
+    ...[...report.passwords, ...report.sessions].map((each) => ({
+      Section: each.state === 'Ended' ? 'Session' : 'Password',
       Namespace: each.namespace,
       Name: each.credential,
       Kind: (each.person && 'Person') || (each.login && 'Login') || 'Account',
@@ -57,20 +65,24 @@ export function toCsv(report: Report): string {
       State: each.state,
       By: each.mintedBy,
       Since: each.mintedAt,
-      Until: each.expiresAt,
+      Until: each.endedAt ?? each.expiresAt,
       Reason: each.reason,
       Message: each.message,
     })),
-    ...report.grants.map((each) => ({
-      Section: 'Grant',
-      Namespace: each.namespace ?? '*',
-      Name: each.names?.join(' ') ?? '*',
-      Kind: each.subject.kind,
-      Who: nameSubject(each.subject),
-      Access: each.permission,
-      Binding: each.binding,
-      Role: each.role,
-    })),
+    ...report.grants.flatMap((each) =>
+      databasesOf(each).map(({ name, access }) => ({
+        Section: 'Grant',
+        Namespace: each.namespace ?? '*',
+        Name: each.names?.join(' ') ?? '*',
+        Kind: each.subject.kind,
+        Who: nameSubject(each.subject),
+        Access: each.permission,
+        Binding: each.binding,
+        Role: each.role,
+        Database: name,
+        'Access level': access,
+      })),
+    ),
     ...report.blocks.map((each) => ({
       Section: 'Block',
       Namespace: each.namespace,
@@ -79,6 +91,7 @@ export function toCsv(report: Report): string {
       By: each.by,
       Since: each.at,
       Reason: each.reason,
+      Message: each.liftCommand,
     })),
     ...report.endDates.map((each) => ({
       Section: 'EndDate',

@@ -1,16 +1,31 @@
 /** Answers "who can get a password?" from the bindings. */
+import { mergeDatabases } from './databases.ts'
 import type { Binding } from './rbac.ts'
 import type { Grant } from './report.ts'
 import type { FindTargets } from './targets.ts'
 
-/** Narrows a permission to the objects that exist. Undefined if it covers none. */
+/** Keeps the report from growing with the product of the wide grants and the databases. */
+const MAX_DATABASES = 5
+
+type Scope = Pick<Grant, 'permission' | 'namespace' | 'names'>
+
+/** Narrows a permission to the objects that exist, and adds their databases. Undefined if it covers none. */
 export function narrow(
-  { permission, namespace, names }: Pick<Grant, 'permission' | 'namespace' | 'names'>,
+  { permission, namespace, names }: Scope,
   findTargets: FindTargets,
-): Pick<Grant, 'permission' | 'namespace' | 'names'> | undefined {
+): (Scope & Pick<Grant, 'databases'>) | undefined {
   const targets = findTargets(permission, namespace)
-  const existing = names?.filter((name) => targets?.has(name))
-  return targets && existing?.length !== 0 ? { permission, namespace, names: existing } : undefined
+  if (!targets) return undefined
+  if (!names) {
+    const isShort = namespace !== undefined && targets.databases.length <= MAX_DATABASES
+    return { permission, namespace, names, databases: isShort ? targets.databases : undefined }
+  }
+  const existing = names.filter((name) => targets.byName.has(name))
+  if (existing.length === 0) return undefined
+  const databases = existing
+    .flatMap((name) => targets.byName.get(name) ?? [])
+    .flatMap((each) => each.databases)
+  return { permission, namespace, names: existing, databases: mergeDatabases(databases) }
 }
 
 const isComponent = ({ kind, name, namespace }: Grant['subject']): boolean =>

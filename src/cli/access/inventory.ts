@@ -6,6 +6,7 @@ import { accountNames, LOGIN_API_VERSION, secretName } from '../../k8s/crds/logi
 import type { ClusterReader } from '../shared/cluster/reader.ts'
 import { type Listing, type MintService, readCredentials } from './credentials.ts'
 import { trackGaps } from './gaps.ts'
+import { listNamespaces, narrowToNamespace } from './neighbors.ts'
 import { type Rbac, readRbac } from './rbac.ts'
 import type { ListedBlock } from './report.ts'
 import type { Accounts, ListedLogin } from './targets.ts'
@@ -29,24 +30,38 @@ export async function readInventory(
   const { attempt, found } = trackGaps()
   const ifServed = async <T>(resource: string, list: () => Promise<readonly T[]>) =>
     (await reader.serves(resource)) ? list() : []
-  const [sets, logins = [], blocks = []] = await Promise.all([
-    attempt(ifServed(ACCOUNT_SETS, () => readSets(reader, namespace))),
+  const [logins = [], blocks = []] = await Promise.all([
     attempt(ifServed(LOGINS, () => readLogins(reader, namespace))),
     attempt(readBlocks(reader, namespace)),
   ])
-  const namespaces = namespace
-    ? [...new Set([namespace, ...logins.map((each) => each.namespace)])]
-    : undefined
-  const rbac = await readRbac(reader, mintService.group, namespaces, attempt)
-  // Read last, so that the list has every account that a status names.
-  const listed = await attempt(readCredentials(mintService, namespace, rbac.chosen))
-  return {
-    ...rbac,
-    ...(listed ?? { credentials: [], listWarnings: [], isServed: () => false }),
-    sets: sets ?? [],
+  const ofLogins = logins.flatMap(({ accounts }) => accounts.map((account) => account.namespace))
+  const scopes: readonly (string | undefined)[] = namespace
+    ? [...new Set([namespace, ...ofLogins])]
+    : [undefined]
+  const readEach = <T>(read: (scope: string | undefined) => Promise<T>) =>
+    Array.fromAsync(scopes, (scope) => attempt(read(scope)))
+
+  const sets = await readEach((scope) => ifServed(ACCOUNT_SETS, () => readSets(reader, scope)))
+  // A list of all Credentials depends on the bindings. For one namespace, the Credentials decide which bindings matter.
+  const allRbac = namespace ? undefined : await readRbac(reader, mintService.group, undefined, attempt)
+  // Read after the AccountSets, so that the list has every account that a status names.
+  const listings = await readEach((scope) =>
+    readCredentials(mintService, scope, allRbac?.chosen ?? new Set()),
+  )
+  const all = {
+    credentials: listings.flatMap((listing) => listing?.credentials ?? []),
+    sets: sets.flatMap((some) => some ?? []),
     logins,
+  }
+  const accounts = namespace ? narrowToNamespace(all, namespace) : all
+  const namespaces = namespace ? [...new Set([namespace, ...listNamespaces(accounts)])] : undefined
+  return {
+    ...(allRbac ?? (await readRbac(reader, mintService.group, namespaces, attempt))),
+    ...accounts,
     blocks,
-    hasAllAccounts: listed !== undefined && sets !== undefined,
+    listWarnings: [...new Set(listings.flatMap((listing) => listing?.listWarnings ?? []))],
+    isServed: (each) => listings[namespace ? scopes.indexOf(each) : 0]?.isServed(each) === true,
+    hasAllAccounts: [...sets, ...listings].every((read) => read !== undefined),
     failures: found,
   }
 }

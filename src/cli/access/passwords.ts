@@ -1,8 +1,8 @@
 /** Answers "who has a password now?" and "who may still be connected?" from the Credentials. */
 import type { Credential } from '../../client/client.ts'
-import { judgeAccess, mayHaveAccess } from '../../client/verdict.ts'
+import { judgeAccess, mayHaveAccess, neverEndsSessions } from '../../client/verdict.ts'
 import { fullName } from '../../k8s/crds/login.ts'
-import { describeAccess, entryOf, indexEntries, listEntries } from './entries.ts'
+import { entryOf, findAccess, indexEntries, listEntries } from './entries.ts'
 import type { Password } from './report.ts'
 import type { Accounts } from './targets.ts'
 
@@ -30,7 +30,6 @@ export function listPasswords({ credentials, sets, logins }: Accounts, now: numb
     const verdict = judgeAccess(credential, { now, team: teams.get(entryName) })
     if (verdict.password === 'None' || !mayHaveAccess(verdict)) return []
     const { metadata, spec, status } = credential
-    const entry = entries.get(entryName)
     const mint = findMint(credential)
     return {
       namespace: metadata.namespace,
@@ -42,11 +41,12 @@ export function listPasswords({ credentials, sets, logins }: Accounts, now: numb
       team: spec.team,
       slot: spec.slot,
       login: spec.deliverTo ?? users.get(fullName(metadata)),
-      access: entry && describeAccess(entry.spec),
+      access: findAccess(entries.get(entryName), credential),
       mintedBy: mint && (mint.impersonator ? `${mint.impersonator} as ${mint.by}` : mint.by),
       mintedAt: mint?.at,
       expiresAt: status.password.expiresAt ?? mint?.expiresAt,
       endedAt: verdict.password === 'Ended' ? verdict.end : undefined,
+      neverEndsSessions: neverEndsSessions(verdict) || undefined,
       reason: mint?.reason,
       message: verdict.reason === 'Applied' ? status.password.message : verdict.message,
     }

@@ -1,20 +1,22 @@
 /** Narrows a report to one name, which can be a Kubernetes username or a database username. */
 import type { Credential } from '../../client/client.ts'
+import { type Finding, finding } from '../../core/finding.ts'
 import { shortList } from '../../core/lists.ts'
 import { nameBlock } from '../../credentials/team/block.ts'
 import { fullName } from '../../k8s/crds/login.ts'
 import { impliedGroups, isSubject } from '../../k8s/rbac.ts'
-import { findNearNames, namesIn, passwordStateOf } from '../../kubectl/revoke-all/choose.ts'
+import { findNearNames, isOtherSpelling, namesIn, passwordStateOf } from '../../kubectl/revoke-all/choose.ts'
+import { warnOfForeignMembers } from './doubts.ts'
 import { entryOf } from './entries.ts'
 import { narrow } from './grants.ts'
-import type { Grant, Report } from './report.ts'
+import type { Grant, Password, Report } from './report.ts'
 import type { Accounts } from './targets.ts'
 import { indexTargets } from './targets.ts'
 
 const GROUPS_NOTE =
   'Kubernetes does not store who is in a group. Every group is listed, whether or not this person is a member.'
 
-export function selectPerson(report: Report, accounts: Accounts, name: string): Report {
+export function selectPerson(report: Report, accounts: Accounts, name: string, now: number): Report {
   const { credentials } = accounts
   const named = credentials.filter(({ spec }) => spec.user === name)
   const people = [...new Set([name, ...named.flatMap(({ spec }) => spec.person ?? [])])]
@@ -26,6 +28,7 @@ export function selectPerson(report: Report, accounts: Accounts, name: string): 
   const findShared = targetsOf(
     accounts,
     named.filter(({ spec }) => spec.person === undefined),
+    now,
   )
   const isAboutThem = (grant: Grant) =>
     people.some((person) => standsFor(grant.subject, person)) || narrow(grant, findShared) !== undefined
@@ -40,10 +43,10 @@ export function selectPerson(report: Report, accounts: Accounts, name: string): 
   // MySQL and MariaDB report their other users as USER@HOST.
   const isNamed = (username: string) => [username, username.replace(/@[^@]*$/, '')].includes(name)
   const blockNames = people.map(nameBlock)
+  const isOwn = (password: Password) => ownNames.has(nameOf(password))
   const selected = {
-    passwords: report.passwords.filter(({ namespace, credential }) =>
-      ownNames.has(`${namespace}/${credential}`),
-    ),
+    passwords: report.passwords.filter(isOwn),
+    sessions: report.sessions.filter(isOwn),
     grants,
     blocks: report.blocks.filter(({ configMap }) => blockNames.includes(configMap)),
     endDates: report.endDates.filter(
@@ -62,7 +65,44 @@ export function selectPerson(report: Report, accounts: Accounts, name: string): 
     ...(isKnown ? [] : [describeUnknown(name, credentials)]),
     ...(grants.some(({ subject }) => mayContain(subject, name)) ? [GROUPS_NOTE] : []),
   ]
-  return { ...report, ...selected, person: name, notes: [...notes, ...report.notes] }
+  const ofOthers = new Set(report.passwords.filter((each) => !isOwn(each)).map(nameOf))
+  const warnings = [
+    ...warnOfSimilarNames(
+      people,
+      credentials.filter(({ metadata }) => ofOthers.has(fullName(metadata))),
+    ),
+    ...warnOfForeignMembers(accounts.sets),
+    ...report.warnings,
+  ]
+  return { ...report, ...selected, person: name, warnings, notes: [...notes, ...report.notes] }
+}
+
+const nameOf = ({ namespace, credential }: Password): string => `${namespace}/${credential}`
+
+/** Warns about the holders of these passwords who may be one of `people` under another username. */
+function warnOfSimilarNames(
+  people: readonly string[],
+  withPassword: readonly Credential[],
+): readonly Finding[] {
+  const held = withPassword.flatMap((credential) =>
+    namesIn([credential])
+      .filter((person) => passwordStateOf(credential, { person }) !== 'unrelated')
+      .map((person) => ({ person, account: fullName(credential.metadata) })),
+  )
+  const byHolder = Map.groupBy(held, ({ person }) => person)
+  const holders = [...byHolder.keys()]
+  const similar = people.flatMap((person) => [
+    ...holders.filter((holder) => isOtherSpelling(person, holder)),
+    ...findNearNames(person, holders),
+  ])
+  return [...new Set(similar)].map((holder) => {
+    const accounts = shortList((byHolder.get(holder) ?? []).map(({ account }) => account))
+    const message = `the similar username ${holder} has a password (${accounts})`
+    return {
+      ...finding('SimilarName', message, 'if that is the same person, review it too'),
+      subject: holder,
+    }
+  })
 }
 
 const standsFor = (subject: Grant['subject'], username: string): boolean =>
@@ -75,7 +115,7 @@ const mayContain = ({ kind, name }: Grant['subject'], username: string): boolean
   !username.startsWith('system:serviceaccount:')
 
 /** Indexes the objects that lead to the passwords of these Credentials. */
-function targetsOf({ sets, logins }: Accounts, credentials: readonly Credential[]) {
+function targetsOf({ sets, logins }: Accounts, credentials: readonly Credential[], now: number) {
   const names = new Set(credentials.map(({ metadata }) => fullName(metadata)))
   const owners = new Set(credentials.map(({ metadata, spec }) => `${metadata.namespace}/${spec.accountSet}`))
   const related = {
@@ -83,7 +123,7 @@ function targetsOf({ sets, logins }: Accounts, credentials: readonly Credential[
     sets: sets.filter(({ metadata }) => owners.has(fullName(metadata))),
     logins: logins.filter(({ accounts }) => accounts.some((account) => names.has(fullName(account)))),
   }
-  return indexTargets(related, [])
+  return indexTargets(related, now, [])
 }
 
 const describeUser = ({ metadata, spec }: Credential): string =>

@@ -17,7 +17,7 @@ export interface Report {
   /** The ended passwords whose sessions may remain. A full report has a note instead if the setup is the cause. */
   readonly sessions: readonly Password[]
   readonly grants: readonly Grant[]
-  readonly blocks: readonly ListedBlock[]
+  readonly blocks: readonly (ListedBlock & { readonly liftCommand: string })[]
   readonly endDates: readonly EndDate[]
   readonly otherUsers: readonly OtherUser[]
   readonly warnings: readonly Finding[]
@@ -41,12 +41,14 @@ export interface Password {
   readonly slot: number | undefined
   /** `NAMESPACE/NAME` of the Login that has the password. */
   readonly login: string | undefined
-  /** What its entry or team grants. Absent if no AccountSet lists it. */
+  /** What its entry or team grants, or has last granted. */
   readonly access: string | undefined
   readonly mintedBy: string | undefined
   readonly mintedAt: string | undefined
   readonly expiresAt: string | undefined
   readonly endedAt: string | undefined
+  /** Set if sessions may remain because of the setup, so that another revocation would not help. */
+  readonly neverEndsSessions: true | undefined
   readonly reason: string | undefined
   /** What is in doubt, or why the holder is unknown. */
   readonly message: string | undefined
@@ -58,6 +60,8 @@ export const PERMISSIONS = [
   'ReadAdminSecret',
   'WriteAccountSecret',
   'EditAccountSet',
+  'ReadPlaintextSecret',
+  'WriteLogin',
 ] as const
 export type Permission = (typeof PERMISSIONS)[number]
 
@@ -67,13 +71,22 @@ export interface Grant {
   readonly permission: Permission
   /** Absent for all namespaces. */
   readonly namespace: string | undefined
-  /** The Credentials, Secrets or AccountSets that it is limited to. Absent for all of them. */
+  /** The Credentials, Secrets, AccountSets or Logins that it is limited to. Absent for all of them. */
   readonly names: readonly string[] | undefined
+  /** Absent if it has no `names`, and covers all namespaces or more than five databases. */
+  readonly databases: readonly Database[] | undefined
   /** `KIND/NAME`, like `role`. */
   readonly binding: string
   readonly role: string
   /** Set if the subject is a component of Kubernetes, in a binding that Kubernetes maintains. */
   readonly isKubernetes?: true
+}
+
+export interface Database {
+  /** `SERVER/DATABASE`, or `SERVER` if the database is unknown. The server is an AccountSet, an application or a host. */
+  readonly name: string
+  /** The access levels, roles and privileges on offer, or `admin`. Absent if no AccountSet grants any. */
+  readonly access: string | undefined
 }
 
 export interface ListedBlock extends Block {

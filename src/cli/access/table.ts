@@ -2,9 +2,10 @@
 import { toSentence } from '../../core/finding.ts'
 import { andMore, shortList } from '../../core/lists.ts'
 import { countOf, visible } from '../../core/text.ts'
-import { nameSubject } from './export.ts'
+import { mergeDatabases } from './databases.ts'
+import { databasesOf, nameSubject } from './export.ts'
 import { fitColumns, wrap } from './layout.ts'
-import { type Grant, type Password, PERMISSIONS, type Permission, type Report } from './report.ts'
+import type { Grant, Password, Permission, Report } from './report.ts'
 
 const PROSE_WIDTH = 100
 const MAX_NAMES = 3
@@ -16,16 +17,19 @@ interface Section {
   readonly headings: string
   readonly rows: readonly Cells[]
   readonly remarks?: readonly string[]
+  /** Each command follows its sentence, and is never wrapped, so that it can be pasted. */
+  readonly commands?: readonly (readonly [sentence: string, command: string])[]
 }
 
 /** `width` is that of the terminal. Without it, no row is wrapped. */
 export function toTable(report: Report, width = Number.POSITIVE_INFINITY): string {
   const toProse = (text: string) => wrap(visible(text), Math.min(width, PROSE_WIDTH) - 2).join('\n  ')
-  const format = ({ title, headings, rows, remarks = [] }: Section) => {
+  const format = ({ title, headings, rows, remarks = [], commands = [] }: Section) => {
     const cells = [headings.split(' '), ...rows].map((row) => row.map((cell) => visible(cell || '-')))
     const none = report.isComplete ? 'None' : 'None in the parts that could be read'
     const table = rows.length > 0 ? [fitColumns(cells, width)] : remarks.length > 0 ? [] : [none]
-    return [`${title}:`, ...table, ...remarks.map(toProse)].join('\n')
+    const advice = commands.flatMap(([sentence, command]) => [toProse(sentence), `  ${visible(command)}`])
+    return [`${title}:`, ...table, ...remarks.map(toProse), ...advice].join('\n')
   }
   const remarks = [
     ...report.warnings.map((warning) => `Warning: ${toSentence(warning)}.`),
@@ -38,6 +42,7 @@ export function toTable(report: Report, width = Number.POSITIVE_INFINITY): strin
 function listSections({
   namespace: scope,
   passwords,
+  sessions,
   grants,
   blocks,
   endDates,
@@ -54,6 +59,23 @@ function listSections({
   const byServer = Map.groupBy(otherUsers, ({ namespace, accountSet, kind }) =>
     [qualify(namespace, accountSet), kind === 'Stray' ? kind : 'Unmanaged'].join(' '),
   )
+  const explain = (rows: readonly Password[]) =>
+    [...Map.groupBy(rows, ({ message }) => message)].flatMap(([message, same]) => {
+      const names = same.map(({ namespace, credential }) => qualify(namespace, credential))
+      return message ? `${shortList(names, MAX_NAMES)}: ${message}` : []
+    })
+  const connected: Section = {
+    title: 'Whose sessions may remain',
+    headings: 'HOLDER ACCOUNT USER ACCESS ENDED',
+    rows: sessions.map((each) => [
+      describeHolder(each),
+      qualify(each.namespace, each.team ?? each.credential),
+      each.username,
+      each.access,
+      each.endedAt,
+    ]),
+    remarks: explain(sessions),
+  }
   return [
     {
       title: 'Who has a password',
@@ -66,15 +88,13 @@ function listSections({
         each.expiresAt ?? 'never',
         each.reason,
       ]),
-      remarks: [...Map.groupBy(passwords, ({ message }) => message)].flatMap(([message, same]) => {
-        const names = same.map(({ namespace, credential }) => qualify(namespace, credential))
-        return message ? `${shortList(names, MAX_NAMES)}: ${message}` : []
-      }),
+      remarks: explain(passwords),
     },
+    ...(sessions.length > 0 ? [connected] : []),
     {
       title: 'Who can get one',
-      headings: 'SUBJECT CAN NAMESPACE BINDING',
-      rows: [...byHolder.values()].map(describeGrants),
+      headings: 'SUBJECT CAN DATABASE ACCESS NAMESPACE BINDING',
+      rows: [...byHolder.values()].flatMap(describeGrants),
       remarks:
         components.length > 0
           ? [`Also ${countOf(components.length, 'component')} of Kubernetes, which -o json and -o csv list.`]
@@ -89,6 +109,10 @@ function listSections({
         by,
         at,
         reason,
+      ]),
+      commands: blocks.map(({ person, configMap, liftCommand }) => [
+        `To lift the block of ${person ?? configMap}, run:`,
+        liftCommand,
       ]),
     },
     {
@@ -124,21 +148,39 @@ const PHRASES: Readonly<Record<Permission, readonly [verb: string, all: string]>
   ReadAdminSecret: ['read', 'admin Secrets'],
   WriteAccountSecret: ['write', 'account Secrets'],
   EditAccountSet: ['edit', 'AccountSets'],
+  ReadPlaintextSecret: ['read', 'plaintext Secrets'],
+  WriteLogin: ['write', 'Logins'],
 }
 
-/** Describes all that one binding gives one subject. */
-function describeGrants(grants: readonly Grant[]): Cells {
+/** Together, these imply the other permissions. */
+const EVERYTHING: readonly Permission[] = [
+  'Mint',
+  'ReadLoginSecret',
+  'ReadAdminSecret',
+  'WriteAccountSecret',
+  'EditAccountSet',
+]
+
+/** Describes all that one binding gives one subject, in one row for each database. */
+function describeGrants(grants: readonly Grant[]): readonly Cells[] {
   const [{ subject, namespace, binding }] = grants as readonly [Grant]
+  const ways = grants.flatMap((grant) => databasesOf(grant).map((database) => ({ grant, database })))
+  return [...Map.groupBy(ways, ({ database }) => database.name)].map(([name, same]) => [
+    `${subject.kind} ${nameSubject(subject)}`,
+    describeActions(same.map(({ grant }) => grant)),
+    name,
+    mergeDatabases(same.map(({ database }) => database))[0]?.access,
+    namespace ?? '*',
+    binding.slice(binding.indexOf('/') + 1),
+  ])
+}
+
+function describeActions(grants: readonly Grant[]): string {
+  const unlimited = grants.flatMap(({ permission, names }) => (names ? [] : permission))
+  if (EVERYTHING.every((permission) => unlimited.includes(permission))) return 'everything'
   const phrases = grants.map(({ permission, names }) => {
     const [verb, all] = PHRASES[permission]
     return `${verb} ${names ? shortList(names, MAX_NAMES, ' ') : all}`
   })
-  const isEverything = grants.filter(({ names }) => !names).length === PERMISSIONS.length
-  const name = binding.slice(binding.indexOf('/') + 1)
-  return [
-    `${subject.kind} ${nameSubject(subject)}`,
-    isEverything ? 'everything' : phrases.join(', '),
-    namespace ?? '*',
-    name,
-  ]
+  return phrases.join(', ')
 }

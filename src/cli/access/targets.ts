@@ -1,11 +1,14 @@
 /** Lists the objects that lead to a password, and the actions on them that do. */
 import type { Credential } from '../../client/client.ts'
+import { isPlaintext } from '../../client/password-state.ts'
 import type { Access } from '../../core/failure.ts'
 import { SECRET_SUFFIX } from '../../credentials/naming.ts'
+import { isLoginName } from '../../credentials/secret/consent.ts'
 import { ACCOUNT_SETS, type AccountSet } from '../../k8s/crds/account-set.ts'
-import type { Name } from '../../k8s/crds/login.ts'
-import { entryOf, listEntries } from './entries.ts'
-import type { Permission } from './report.ts'
+import { fullName, LOGINS, type Name } from '../../k8s/crds/login.ts'
+import { listAsAdmin, listDatabases, mergeDatabases } from './databases.ts'
+import { type Entry, entryOf, hasEnded, indexEntries, listEntries } from './entries.ts'
+import type { Database, Permission } from './report.ts'
 
 export interface ListedLogin extends Name {
   readonly secret: string
@@ -23,55 +26,132 @@ export interface Action extends Partial<Access> {
   readonly isNameless?: true
 }
 
-const onSecrets = (...verbs: readonly string[]) =>
-  verbs.map((verb) => ({ verb, group: '', resource: 'secrets' }))
+const SECRETS = { group: '', plural: 'secrets' }
 
-/** Any one of its actions is enough for a permission. A list or a watch can name one object in a field selector. */
+const on = ({ group, plural }: typeof SECRETS, ...verbs: readonly string[]): readonly Action[] =>
+  verbs.map((verb) => ({ verb, group, resource: plural, ...(verb === 'create' && { isNameless: true }) }))
+
+/** A list or a watch can name one object in a field selector. */
+const READ_SECRETS = on(SECRETS, 'get', 'list', 'watch')
+
+/** Any one of its actions is enough for a permission. */
 export const actionsFor = (group: string): Readonly<Record<Permission, readonly Action[]>> => ({
   Mint: [{ verb: 'create', group, resource: 'credentials', subresource: 'mint' }],
-  ReadLoginSecret: onSecrets('get', 'list', 'watch'),
-  ReadAdminSecret: onSecrets('get', 'list', 'watch'),
+  ReadLoginSecret: READ_SECRETS,
+  ReadAdminSecret: READ_SECRETS,
   // Creating a Secret is enough to add a team member.
-  WriteAccountSecret: [
-    ...onSecrets('update', 'patch'),
-    { verb: 'create', group: '', resource: 'secrets', isNameless: true },
-  ],
-  EditAccountSet: ['update', 'patch'].map((verb) => ({
-    verb,
-    group: ACCOUNT_SETS.group,
-    resource: ACCOUNT_SETS.plural,
-  })),
+  WriteAccountSecret: on(SECRETS, 'update', 'patch', 'create'),
+  EditAccountSet: on(ACCOUNT_SETS, 'update', 'patch'),
+  ReadPlaintextSecret: READ_SECRETS,
+  // The author of a Login chooses the Secret that gets the password.
+  WriteLogin: on(LOGINS, 'update', 'patch', 'create'),
 })
 
-/** The names of a permission's objects in a namespace, or in any namespace. Undefined if there are none. */
-export type FindTargets = (
-  permission: Permission,
-  namespace: string | undefined,
-) => ReadonlySet<string> | undefined
+/** The Login that a `deliverTo` names, whether or not it exists. */
+export function parseDeliverTo(deliverTo: string | undefined): readonly Name[] {
+  if (!deliverTo || !isLoginName(deliverTo)) return []
+  const [namespace = '', name = ''] = deliverTo.split('/')
+  return [{ namespace, name }]
+}
 
+interface Target extends Name {
+  readonly databases: readonly Database[]
+}
+
+/** A permission's objects in a namespace, or in any namespace. */
+export interface Targets {
+  readonly byName: ReadonlyMap<string, readonly Target[]>
+  /** What all of them lead to. */
+  readonly databases: readonly Database[]
+}
+
+/** Returns undefined if the permission has no object there. */
+export type FindTargets = (permission: Permission, namespace: string | undefined) => Targets | undefined
+
+/** An account whose end date has passed is no target, because none of its passwords works. */
 export function indexTargets(
   { credentials, sets, logins }: Accounts,
-  entries: readonly Name[] = listEntries(sets),
+  now: number,
+  entries: readonly Entry[] = listEntries(sets),
 ): FindTargets {
-  const toSecret = ({ namespace, name }: Name) => ({ namespace, name: `${name}${SECRET_SUFFIX}` })
+  const declared = indexEntries(entries)
+  const shown = Map.groupBy(credentials, (credential) => fullName(entryOf(credential)))
+  const setsByName = new Map(sets.map((set) => [fullName(set.metadata), set]))
+  const accounts = [...new Set([...declared.keys(), ...shown.keys()])].flatMap((key) => {
+    const [namespace = '', name = ''] = key.split('/')
+    const [entry, own = []] = [declared.get(key), shown.get(key)]
+    const [credential] = own
+    const spec = entry?.spec ?? credential?.spec
+    if (hasEnded(spec, now)) return []
+    const set = setsByName.get(`${namespace}/${entry?.set ?? credential?.spec.accountSet}`)
+    return {
+      namespace,
+      name,
+      own,
+      deliverTo: spec?.deliverTo,
+      databases: listDatabases({ set, entry, credential }),
+    }
+  })
+  const databasesOf = new Map(accounts.map((account) => [fullName(account), account.databases]))
+  const anyOfSet = new Map(
+    accounts.flatMap(({ namespace, own: [first] }) =>
+      first ? [[`${namespace}/${first.spec.accountSet}`, first]] : [],
+    ),
+  )
+  const servers = sets.map((set) => ({
+    ...set.metadata,
+    adminSecret: set.spec.server.adminSecret,
+    databases: listAsAdmin(set, anyOfSet.get(fullName(set.metadata))),
+  }))
+  const toSecret = ({ namespace, name }: Name, databases: Target['databases']): Target => ({
+    namespace,
+    name: `${name}${SECRET_SUFFIX}`,
+    databases,
+  })
   const index: Readonly<Record<Permission, ReturnType<typeof byNamespace>>> = {
-    Mint: byNamespace([...entries, ...credentials.map(entryOf)]),
-    ReadLoginSecret: byNamespace(logins.map(({ namespace, secret }) => ({ namespace, name: secret }))),
-    ReadAdminSecret: byNamespace(
-      sets.map(({ metadata, spec }) => ({ namespace: metadata.namespace, name: spec.server.adminSecret })),
+    Mint: byNamespace(accounts),
+    ReadLoginSecret: byNamespace(
+      logins.map(({ namespace, secret, accounts: used }) => ({
+        namespace,
+        name: secret,
+        databases: used.flatMap((account) => databasesOf.get(fullName(account)) ?? []),
+      })),
     ),
+    ReadAdminSecret: byNamespace(servers.map((server) => ({ ...server, name: server.adminSecret }))),
     WriteAccountSecret: byNamespace(
-      [...entries, ...credentials.map(({ metadata }) => metadata)].map(toSecret),
+      accounts.flatMap((account) =>
+        [account, ...account.own.map(({ metadata }) => metadata)].map((each) =>
+          toSecret(each, account.databases),
+        ),
+      ),
     ),
-    EditAccountSet: byNamespace(sets.map(({ metadata }) => metadata)),
+    EditAccountSet: byNamespace(servers),
+    ReadPlaintextSecret: byNamespace(
+      accounts
+        .filter(({ own }) => own.some(isPlaintext))
+        .map((account) => toSecret(account, account.databases)),
+    ),
+    WriteLogin: byNamespace(
+      accounts.flatMap(({ deliverTo, databases }) =>
+        parseDeliverTo(deliverTo).map((login) => ({ ...login, databases })),
+      ),
+    ),
   }
   return (permission, namespace) => index[permission].get(namespace)
 }
 
-/** The key `undefined` has the names from all namespaces. */
-function byNamespace(objects: readonly Name[]): ReadonlyMap<string | undefined, ReadonlySet<string>> {
-  const names = new Map<string | undefined, Set<string>>()
-  for (const { namespace, name } of objects)
-    for (const key of [namespace, undefined]) names.set(key, (names.get(key) ?? new Set<string>()).add(name))
-  return names
+/** The key `undefined` has the objects of all namespaces. */
+function byNamespace(targets: readonly Target[]): ReadonlyMap<string | undefined, Targets> {
+  const groups = Map.groupBy<string | undefined, Target>(targets, ({ namespace }) => namespace)
+  if (targets.length > 0) groups.set(undefined, [...targets])
+  return new Map(
+    groups.entries().map(([namespace, some]) => {
+      // The members of a team share one list.
+      const lists = new Set(some.map(({ databases }) => databases))
+      return [
+        namespace,
+        { byName: Map.groupBy(some, ({ name }) => name), databases: mergeDatabases([...lists].flat()) },
+      ]
+    }),
+  )
 }

@@ -8,7 +8,7 @@ import { reviewAccess } from '../access/access.ts'
 import { toCsv, toJson } from '../access/export.ts'
 import { toTable } from '../access/table.ts'
 import type { AccessCommand } from '../flags/access.ts'
-import { openCluster } from '../shared/cluster/connect.ts'
+import { openCluster, toKubectlFlags } from '../shared/cluster/connect.ts'
 import { openMintService, readServer } from './mint-service.ts'
 import { printError } from './process.ts'
 
@@ -23,7 +23,7 @@ export async function runAccess(command: AccessCommand): Promise<number> {
   const namespace = command.isAllNamespaces ? undefined : (command.namespace ?? cluster.namespace)
   const report = await reviewAccess(
     { fetch, mintService, now: () => Date.now() },
-    { namespace, person: command.person },
+    { namespace, person: command.person, kubectlFlags: toKubectlFlags(command.cluster) },
   ).finally(mintService.close)
 
   // A row stays on one line in a pipe, where a program may search it.

@@ -13,6 +13,7 @@ import { findFormatMismatch } from '../../engines/index.ts'
 import type { StoredSecret } from '../../k8s/objects.ts'
 import { readDeclaration } from '../find/declared-by-secret.ts'
 import { credentialNamedBy, credentialOfSecret, toAccountName } from '../naming.ts'
+import { readAccess } from '../secret/access.ts'
 import { hasAccountLabel, readUsername } from '../secret/account-secret.ts'
 import { findAddressProblem, readAddress, warnOfPasswordOption } from '../secret/address.ts'
 import { type Application, GROUP_LABEL, KIND_LABEL, NAME_LABEL } from '../secret/application.ts'
@@ -129,6 +130,7 @@ export function readCredential(secret: StoredSecret): StoredCredential | undefin
     isSelfDeclared,
     accountSet: spec.accountSet,
     team: spec.team,
+    access: readAccess(secret),
     doubt: origin === 'Revoked' ? rename : undefined,
     isRevoked: origin === 'Revoked',
   }

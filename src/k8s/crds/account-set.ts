@@ -33,6 +33,17 @@ export type Access = (typeof ACCESS_LEVELS)[number]
 /** The fields that define a user's privileges. */
 export type PrivilegeSpec = Pick<AccountSpec, 'access' | 'role' | 'memberOf' | 'privileges'>
 
+/** The privileges as people read them, such as `read` or `role app, SELECT`. Account Secrets store this text. */
+export function describeAccess({
+  access,
+  role,
+  memberOf = [],
+  privileges = [],
+}: PrivilegeSpec): string | undefined {
+  const roles = [...(role ? [role] : []), ...memberOf].map((name) => `role ${name}`)
+  return [...(access ? [access] : []), ...roles, ...privileges].join(', ') || undefined
+}
+
 /** What something other than the operator has done to a user. */
 export type Drift = RepairedUser['change']
 

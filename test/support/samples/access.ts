@@ -108,7 +108,7 @@ export function company(size: number): Anything[] {
     const set = `set-${unit}`
     const name = `${set}.analysts`
     const people = Array.from({ length: 97 }, (_, index) => `person-${unit}-${index}`)
-    const teams = [{ name: 'analysts', access: 'read', maxTTL: '8h', notAfter: AT }]
+    const teams = [{ name: 'analysts', access: 'read', maxTTL: '8h', notAfter: '2999-01-01T00:00:00Z' }]
     const accounts = [{ name: 'web', access: 'owner', deliverTo: `app-${unit}/orders` }]
     const names = [`${set}.web-a`, `${set}.web-b`]
     const minter = role(namespace, name, minting(name))

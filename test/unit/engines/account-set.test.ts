@@ -1,5 +1,6 @@
 /** What a Credential says about an account that the operator serves. */
 import { describe, expect, test } from 'vitest'
+import { findKeptAccess } from '../../../src/core/kept-access.ts'
 import { ACCOUNT_SET_LABEL } from '../../../src/core/labels.ts'
 import { ONLY_LACKS_DATABASE } from '../../../src/core/missing-database.ts'
 import { completeView, readCredential, type StoredCredential } from '../../../src/credentials/view/view.ts'
@@ -284,6 +285,18 @@ test.for<[string, Partial<Stored>, object, true?]>([
   ['a member of a removed team', { team: 'orders.analysts' }, { accounts: [{ name: 'web' }] }, true],
 ])('the spec decides whether %s is removed', async ([, changes, spec, isRemoved]) => {
   expect((await judgeWith(changes, reporting({}), spec)).report?.isRemoved).toBe(isRemoved)
+})
+
+test.for<[string, Partial<Stored>, readonly Anything[], string | undefined]>([
+  ['a removed entry', {}, reporting({}), 'owner'],
+  ['a deleted AccountSet', {}, [], 'owner'],
+  ['a revoked password', { isRevoked: true }, reporting({}), undefined],
+  ['a listed entry', {}, [{ ...reporting({})[0], spec: { accounts: [{ name: 'web' }] } }], undefined],
+])('only a password without an entry names its last access level: %s', async ([, changes, sets, access]) => {
+  const { stored } = readCredential(ISSUED) as StoredCredential
+  const objects = { list: async () => sets, configMap: async () => undefined, failures: [] }
+  const { message } = await judge({ ...stored, access: 'owner', ...changes }, objects)
+  expect(findKeptAccess(message)).toBe(access)
 })
 
 test.each([

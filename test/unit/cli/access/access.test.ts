@@ -5,6 +5,9 @@ import { toCsv, toJson } from '../../../../src/cli/access/export.ts'
 import type { Report } from '../../../../src/cli/access/report.ts'
 import { toTable } from '../../../../src/cli/access/table.ts'
 import type { Fetch } from '../../../../src/core/deps.ts'
+import { withKeptAccess } from '../../../../src/core/kept-access.ts'
+import { ENDED_BY_DELETION } from '../../../../src/core/stale-password.ts'
+import { nameBlock } from '../../../../src/credentials/team/block.ts'
 import { serveLists } from '../../../support/in-memory/listed-cluster.ts'
 import type { Anything } from '../../../support/kube.ts'
 import {
@@ -27,10 +30,14 @@ import { expectLinear } from '../linear.ts'
 interface Options extends Partial<Pick<Report, 'namespace' | 'person'>> {
   /** The URL of `--server`. */
   readonly url?: string
+  readonly kubectlFlags?: readonly string[]
   readonly intercept?: (path: string, served: Response) => Response
 }
 
-function review(objects: readonly Anything[], { namespace, person, url, intercept }: Options = {}) {
+function review(
+  objects: readonly Anything[],
+  { namespace, person, url, intercept, kubectlFlags = [] }: Options = {},
+) {
   const serve = serveLists(objects)
   const fetch: Fetch = async (request) => {
     const { pathname } = new URL(request.url)
@@ -40,7 +47,7 @@ function review(objects: readonly Anything[], { namespace, person, url, intercep
     return intercept?.(pathname, served) ?? served
   }
   const mintService = { fetch, group: GROUP, serverCheck: url ? { url, isTunneled: false } : undefined }
-  return reviewAccess({ fetch, mintService, now: () => Date.parse(AT) }, { namespace, person })
+  return reviewAccess({ fetch, mintService, now: () => Date.parse(AT) }, { namespace, person, kubectlFlags })
 }
 
 const reasonsOf = (findings: Report['gaps']) => findings.map(({ reason }) => reason)
@@ -61,6 +68,7 @@ const member = (person: string, status: object = {}) =>
   )
 
 const SPEC = {
+  server: { engine: 'postgresql', adminSecret: 'admin', database: 'app' },
   accounts: [
     { name: 'web', role: 'app', memberOf: ['audit'], users: 1, deliverTo: 'shop/orders' },
     { name: 'contractor', access: 'write', notAfter: '2001-01-01T00:00:00Z' },
@@ -97,22 +105,25 @@ const CLUSTER = [
 ]
 
 test('the table answers the four questions, and groups the components of Kubernetes', async () => {
-  expect(toTable(await review(CLUSTER, { namespace: 'db' }))).toBe(`Who has a password:
+  const [table] = toTable(await review(CLUSTER, { namespace: 'db' })).split('This report lists only')
+  expect(table).toBe(`Who has a password:
 HOLDER              ACCOUNT             USER         ACCESS                 EXPIRES                REASON
 maria               orders.analysts     maria_1      read                   2026-03-01T20:00:00Z   INC-2041
 Login shop/orders   orders.web          web          role app, role audit   never                  -
 carl                orders.contractor   contractor   write                  never                  -
 
 Who can get one:
-SUBJECT          CAN                    NAMESPACE   BINDING
-Group analysts   mint orders.analysts   db          analysts
-User olga        read Login Secrets     shop        owners
-User mallory     everything             *           system:controller:gc
+SUBJECT          CAN                                DATABASE     ACCESS                 NAMESPACE   BINDING
+Group analysts   mint orders.analysts               orders/app   read                   db          analysts
+User olga        read Login Secrets, write Logins   orders/app   role app, role audit   shop        owners
+User mallory     everything                         *            *                      *           system:controller:gc
 Also 1 component of Kubernetes, which -o json and -o csv list.
 
 Who is blocked:
 PERSON   NAMESPACE   BY    SINCE                  REASON
 li       db          sam   2026-03-01T12:00:00Z   left
+To lift the block of li, run:
+  kubectl delete configmap ${nameBlock('li')} -n db
 
 What has an end date:
 NAME                KIND      ENDS
@@ -124,29 +135,42 @@ ACCOUNTSET   KIND        USERS
 orders       Stray       old
 orders       Unmanaged   postgres, and 21 more
 
-This report covers RBAC only. Other authorizers, such as a cloud's IAM, can give access too. So
-  can the permission to create pods, to impersonate, or to change roles and bindings.
+The report is from 2026-03-01T12:00:00Z.
 `)
 })
 
-test.each([60, 80, 100])('the table fits %i columns, and loses no character', async (width) => {
-  const report = await review([...CLUSTER, member('x'.repeat(200))])
-  const table = toTable(report, width)
-  expect(table.split('\n').filter((line) => line.length > width)).toEqual([])
-  const sorted = (text: string) => [...text.replace(/\s/g, '')].sort().join('')
-  expect(sorted(table)).toBe(sorted(toTable(report)))
-})
+test.each([60, 80, 100])(
+  'the table fits %i columns, except for commands, and loses no character',
+  async (width) => {
+    const report = await review([...CLUSTER, member('x'.repeat(200))])
+    const table = toTable(report, width)
+    expect(table.split('\n').filter((line) => line.length > width && !line.startsWith('  kubectl '))).toEqual(
+      [],
+    )
+    const sorted = (text: string) => [...text.replace(/\s/g, '')].sort().join('')
+    expect(sorted(table)).toBe(sorted(toTable(report)))
+  },
+)
 
 test('JSON and CSV have every row', async () => {
   const report = await review(CLUSTER)
   const { passwords, grants, blocks, endDates, otherUsers, notes } = JSON.parse(toJson(report))
-  expect(grants.filter(({ isKubernetes }: Anything) => isKubernetes)).toHaveLength(5)
+  expect(grants.filter(({ isKubernetes }: Anything) => isKubernetes)).toHaveLength(6)
   const rows = toCsv(report).trimEnd().split('\r\n').slice(1)
   expect(rows).toHaveLength([passwords, grants, blocks, endDates, otherUsers, notes].flat().length)
   expect(rows).toContain(
-    '"Password","db","orders.analysts.maria-1","Person","maria","maria_1","read","Works","maria","2026-03-01T12:00:00Z","2026-03-01T20:00:00Z","INC-2041","","",""',
+    '"Password","db","orders.analysts.maria-1","Person","maria","maria_1","read","Works","maria","2026-03-01T12:00:00Z","2026-03-01T20:00:00Z","INC-2041","","","","",""',
   )
-  expect(rows).toContainEqual(expect.stringMatching(/^"OtherUser".*"21 more unmanaged users"$/))
+  expect(rows).toContainEqual(expect.stringMatching(/^"OtherUser".*"21 more unmanaged users","",""$/))
+  expect(rows).toContainEqual(expect.stringMatching(/^"Grant".*"analysts".*"orders\/app","read"$/))
+})
+
+test('every format has the time of the report, and the command that lifts a block', async () => {
+  const report = await review([block('db', { person: 'li' })], { kubectlFlags: ['--context=a b'] })
+  for (const output of [toTable(report, 60), toJson(report), toCsv(report)]) {
+    expect(output).toContain(AT)
+    expect(output).toContain(`kubectl delete configmap ${nameBlock('li')} -n db '--context=a b'`)
+  }
 })
 
 test('user text stays text', async () => {
@@ -240,12 +264,167 @@ describe('passwords', () => {
   })
 
   test('a member with a stale password may have a newer one, unless a deletion has ended it', async () => {
-    const withEnded = (endedByDeletionVersions: string) =>
-      review([
-        accountSet('db', SPEC, { teams: [{ credential: TEAM, endedByDeletionVersions }] }),
-        member('maria', stale),
-      ])
-    expect([usersIn(await withEnded('5 6')), usersIn(await withEnded('6 7'))]).toEqual([['maria_1'], []])
+    const withMessage = (message: string) =>
+      review([member('maria', { conditions: [{ ...stale.conditions[0], message }] })])
+    expect(usersIn(await withMessage('restored'))).toEqual(['maria_1'])
+    expect(usersIn(await withMessage(ENDED_BY_DELETION))).toEqual([])
+  })
+
+  test('a locked member of a deleted AccountSet has neither a password nor a session', async () => {
+    const objects = [team('db', TEAM, { lockedAt: AT }), member('maria', pending)]
+    expect(await review(objects, { person: 'maria' })).toMatchObject({ passwords: [], sessions: [] })
+  })
+
+  test('a removed entry has the access level that its user has kept', async () => {
+    const conditions = [{ ...applied('True', 'Applied')[0], message: withKeptAccess('applied', 'owner') }]
+    const { passwords } = await review([accountSet('db'), credential('db', 'orders.a', {}, { conditions })])
+    expect(passwords).toMatchObject([{ state: 'Works', access: 'owner' }])
+  })
+})
+
+describe('sessions that may remain', () => {
+  const revoked = (by: string, more: object = {}) => ({
+    password: { origin: 'Revoked', at: AT },
+    ...mintedBy(by),
+    ...more,
+  })
+  const ENDED = [
+    accountSet('db', SPEC),
+    ...['maria', 'joe'].map((person) => member(person, revoked(person, { keepsSessions: true }))),
+    credential('db', 'billing.a', {}, revoked('maria', { hasUnlistedReplicas: true })),
+    credential('db', 'clean.a', {}, revoked('maria')),
+    ...['db', 'web'].map((namespace) =>
+      credential(namespace, 'cache', { accountSet: undefined }, revoked('maria')),
+    ),
+  ]
+
+  test('a full report names each setup once', async () => {
+    const { passwords, sessions, warnings, notes } = await review(ENDED)
+    expect([passwords, sessions, warnings]).toEqual([[], [], []])
+    expect(notes.filter((note) => note.startsWith('Sessions'))).toEqual([
+      expect.stringMatching(/AccountSet db\/orders .*maria-1.*joe-1.*allowOpenSessions/),
+      expect.stringMatching(/AccountSet db\/billing .*spec\.server\.replicas/),
+      expect.stringMatching(/outside an AccountSet \(db\/cache, web\/cache\)/),
+    ])
+  })
+
+  test('a report on one person lists each of their accounts, in every format', async () => {
+    const report = await review(ENDED, { person: 'maria' })
+    expect(report.passwords).toEqual([])
+    expect(report.sessions).toMatchObject(
+      ['SessionsKept', 'UnlistedReplicas', 'SessionsNotManaged', 'SessionsNotManaged'].map((cause) => ({
+        state: 'Ended',
+        cause,
+        endedAt: AT,
+      })),
+    )
+    expect(toTable(report)).toMatch(
+      /^Whose sessions may remain:\n.*\nmaria +db\/orders\.analysts +maria_1 +read /m,
+    )
+    expect(toCsv(report).match(/^"Session"/gm)).toHaveLength(4)
+  })
+})
+
+describe('who can get one', () => {
+  const rule = (apiGroup: string, resource: string, verb: string, ...resourceNames: readonly string[]) => [
+    { apiGroups: [apiGroup], resources: [resource], verbs: [verb], resourceNames },
+  ]
+  const onLogins = (verb: string, ...names: readonly string[]) =>
+    rule(`delivery.${GROUP}`, 'logins', verb, ...names)
+  function allow(namespace: string, name: string, rules: readonly object[]) {
+    const own = role(namespace, name, rules)
+    return [own, binding(namespace, name, own, { kind: 'Group', name })]
+  }
+
+  test('the readers of a plaintext account, but not those of a verifier', async () => {
+    const spec = { accountSet: undefined, format: 'plaintext', address: 'redis://cache.db.svc' }
+    const { grants } = await review([
+      credential('db', 'cache', spec),
+      credential('db', 'orders.a'),
+      ...allow('db', 'plain', rule('', 'secrets', 'get', 'cache.account')),
+      ...allow('db', 'hashed', rule('', 'secrets', 'get', 'orders.a.account')),
+    ])
+    expect(grants).toMatchObject([
+      {
+        subject: { name: 'plain' },
+        permission: 'ReadPlaintextSecret',
+        databases: [{ name: 'cache.db.svc' }],
+      },
+    ])
+  })
+
+  test.each([undefined, 'db'])(
+    'the authors of the Login that deliverTo names, with the namespace %s',
+    async (namespace) => {
+      const report = await review(
+        [
+          accountSet('db', SPEC),
+          credential('db', 'cache', { accountSet: undefined, deliverTo: 'blog/cache' }),
+          ...allow('blog', 'editors', onLogins('patch', 'cache')),
+          ...allow('shop', 'creators', onLogins('create')),
+          ...allow('shop', 'of-another-login', onLogins('patch', 'cart')),
+          ...allow('elsewhere', 'strangers', onLogins('create')),
+        ],
+        { namespace },
+      )
+      expect(subjectsIn(report)).toEqual(['editors', 'creators'])
+    },
+  )
+
+  test('nobody, after the end date of a team or an entry', async () => {
+    const teams = [{ ...SPEC.teams[0], notAfter: '2026-03-01T12:59:00+01:00' }]
+    const { grants } = await review([
+      accountSet('db', { ...SPEC, teams }),
+      team('db', TEAM),
+      ...allow('db', 'ended', minting(TEAM, 'orders.contractor')),
+      ...allow('db', 'mixed', minting(TEAM, 'orders.web')),
+    ])
+    expect(grants).toMatchObject([{ subject: { name: 'mixed' }, names: ['orders.web'] }])
+  })
+
+  test('each database has its own access level', async () => {
+    const server = { ...SPEC.server, additionalDatabases: ['queue'] }
+    const billing = accountSet('db', { server, accounts: [{ name: 'etl', access: 'write' }] })
+    billing.metadata.name = 'billing'
+    const report = await review([
+      accountSet('db', { teams: SPEC.teams }),
+      credential('db', TEAM, { team: TEAM, address: 'postgresql://pg/shop' }),
+      billing,
+      ...allow('db', 'all', minting()),
+    ])
+    expect(report.grants[0]?.databases).toEqual([
+      { name: 'orders/shop', access: 'read' },
+      { name: 'billing/app', access: 'write' },
+      { name: 'billing/queue', access: 'write' },
+    ])
+    expect(toTable(report)).toMatch(/^Group all +mint all +billing\/app +write /m)
+  })
+})
+
+describe("an application's namespace", () => {
+  test('has the passwords of its Logins and whoever can get them, and nothing else of the database', async () => {
+    const admins = binding('db', 'admins', EVERYTHING, { kind: 'User', name: 'dba' })
+    const report = await review([...CLUSTER, admins], { namespace: 'shop' })
+    expect(report).toMatchObject({
+      isComplete: true,
+      passwords: [{ namespace: 'db', login: 'shop/orders', access: 'role app, role audit' }],
+      blocks: [],
+      endDates: [],
+      otherUsers: [],
+      warnings: [],
+    })
+    expect(subjectsIn(report)).toEqual(['dba', 'olga', SCHEDULER.name, 'mallory'])
+  })
+
+  test('omits an account that names another Login', async () => {
+    const objects = [...CLUSTER, login('blog', { namespace: 'db', names: ['orders.web'] })]
+    expect(await review(objects, { namespace: 'blog' })).toMatchObject({ isComplete: true, passwords: [] })
+  })
+
+  test("is incomplete if the database's namespace cannot be read", async () => {
+    const intercept = (path: string, served: Response) =>
+      path.endsWith('/db/credentials') ? new Response('', { status: 500 }) : served
+    expect(reasonsOf((await review(CLUSTER, { namespace: 'shop', intercept })).gaps)).toEqual(['ReadFailed'])
   })
 })
 
@@ -283,6 +462,46 @@ describe('--person', () => {
     const person = 'system:serviceaccount:ci:deploy'
     const report = await review([...CLUSTER, binding('db', 'ci', ANALYSTS, ...groups)], { person })
     expect(subjectsIn(report)).toEqual(['system:serviceaccounts:ci'])
+  })
+
+  test('names each similar username that has a password, even if the given one is known', async () => {
+    const person = 'maria.lopez@example.org'
+    const { passwords, warnings } = await review(
+      [
+        accountSet('db', SPEC),
+        block('db', { person }),
+        member('Maria.Lopez@Example.org'),
+        member('MARIA.LOPEZ@example.org', { password: { origin: 'Revoked' } }),
+        member('joe@example.org'),
+        credential('db', 'orders.contractor', {}, mintedBy('oidc:maria.lopes@example.org')),
+      ],
+      { person },
+    )
+    expect(passwords).toEqual([])
+    expect(warnings).toMatchObject(
+      ['Maria.Lopez@Example.org', 'oidc:maria.lopes@example.org'].map((subject) => ({
+        reason: 'SimilarName',
+        subject,
+      })),
+    )
+  })
+
+  const foreign = (name: string) => ({
+    otherUsers: { count: 1, orphaned: [{ name, accountSet: 'eu/db/orders' }] },
+  })
+  test.each<[string, object, readonly string[]]>([
+    ['shares the users', { cluster: { isShared: true } }, ['SharedUsers']],
+    [
+      'holds them',
+      { conditions: [{ type: 'Ready', status: 'False', reason: 'OtherCluster' }] },
+      ['NotReady', 'SharedUsers'],
+    ],
+    ['has members of the same team', foreign('maria_analysts_0123abcd@%'), ['ForeignMembers']],
+    ['has members of another team', foreign('maria_support_0123abcd'), []],
+    ['has an application', foreign('web-a'), []],
+  ])('the warnings if another cluster %s', async (_, status, reasons) => {
+    const { warnings } = await review([accountSet('db', SPEC, status)], { person: 'maria' })
+    expect(reasonsOf(warnings)).toEqual(reasons)
   })
 
   test('an unknown name gets a suggestion', async () => {
@@ -385,7 +604,7 @@ describe('an incomplete report', () => {
       review([accountSet('db', {}, { users: row('orders.a', version) }), credential('db', 'orders.a')], {
         url: 'https://a',
       })
-    expect(await withVersion('7')).toMatchObject({ gaps: [], notes: [expect.anything()] })
+    expect(await withVersion('7')).toMatchObject({ gaps: [], notes: { length: 2 } })
     expect(reasonsOf((await withVersion('8')).gaps)).toEqual(['OtherCluster'])
     expect((await review([], { url: 'https://a' })).notes.join()).toContain(
       'No AccountSet confirms that https://a',
@@ -396,7 +615,7 @@ describe('an incomplete report', () => {
 test('a wide grant is one row for each permission, and every page is read', async () => {
   const { passwords, grants } = await review(company(11))
   expect(passwords).toHaveLength(11 * 99)
-  expect(grants).toHaveLength(11 * (25 + 5 * 5 + 20 * 4))
+  expect(grants).toHaveLength(11 * (25 + 5 * 6 + 20 * 4))
 })
 
 test.each([undefined, 'person-0-1'])('the work grows no faster than the input, with --person %s', (person) =>

@@ -316,7 +316,10 @@ describe('an outdated cache', () => {
     expect(await team.secretOf(running)).toEqual(before)
     expect(team.cluster.logged.at(-1)).toMatchObject({
       event: 'credential',
-      fields: { username: next.username },
+      fields: {
+        username: next.username,
+        account: (await team.secretOf(next)).metadata.name.replace(/\.account$/, ''),
+      },
     })
   })
 
