@@ -50,7 +50,7 @@ async function isAllowed(spec: object): Promise<boolean> {
   return (await admin.create('/apis/authorization.k8s.io/v1/subjectaccessreviews', { spec })).status.allowed
 }
 
-const accountSecret = (namespace: string, username: string) => ({
+const accountSecret = (namespace: string, username: string, annotations = {}) => ({
   apiVersion: 'v1',
   kind: 'Secret',
   type: 'kubernetes.io/basic-auth',
@@ -58,7 +58,7 @@ const accountSecret = (namespace: string, username: string) => ({
     namespace,
     name: `orders.${username}.account`,
     labels: { [`${GROUP}/account`]: 'true' },
-    annotations: { [`${GROUP}/format`]: 'scram-sha-256' },
+    annotations: { [`${GROUP}/format`]: 'scram-sha-256', ...annotations },
   },
   stringData: { username },
 })
@@ -90,6 +90,7 @@ beforeAll(async () => {
   await plane.apply([
     ...sets.map(({ status: _status, ...set }) => set),
     ...DATABASES.map((namespace) => accountSecret(namespace, 'web')),
+    accountSecret('db', 'cache', { [`${GROUP}/format`]: 'plaintext', [`${GROUP}/deliver-to`]: 'shop/cache' }),
     login('shop', { namespace: 'db', names: ['orders.web'] }),
     block('db', { person: 'li' }),
   ])
@@ -182,6 +183,23 @@ const onSecret = (name: string, ...verbs: readonly string[]) =>
   verbs.map((verb) => ({ verb, resource: 'secrets', name }))
 const QUESTIONS: readonly Question[] = [
   ['ReadLoginSecret', 'shop', 'orders-db', onSecret('orders-db', 'get', 'list', 'watch')],
+  [
+    'ReadPlaintextSecret',
+    'db',
+    'orders.cache.account',
+    onSecret('orders.cache.account', 'get', 'list', 'watch'),
+  ],
+  [
+    'WriteLogin',
+    'shop',
+    'cache',
+    ['update', 'patch', 'create'].map((verb) => ({
+      verb,
+      group: DELIVERY,
+      resource: 'logins',
+      name: verb === 'create' ? '' : 'cache',
+    })),
+  ],
   ...DATABASES.flatMap((namespace): Question[] => [
     ...['orders.web', 'orders.analysts'].map(
       (name): Question => [
@@ -231,7 +249,7 @@ function generate(seed: number) {
       `${DELIVERY} ${DELIVERY} * ${GROUP}`,
       'accountsets accountsets/status */status * logins',
       'update patch get create *',
-      'orders billing',
+      'orders cache',
     ],
   ] as const
   function rule() {

@@ -215,7 +215,9 @@ describe('access reviews', () => {
       new RegExp(`^maria@example.org +orders.analysts +${username} +role app +\\S+Z +INC-2041$`, 'm'),
     )
     expect(review).toMatch(/^Login shop\/orders +orders\.web-[ab] /m)
-    expect(review).toMatch(/^Group id:analysts +mint orders\.analysts +db +orders-analysts$/m)
+    expect(review).toMatch(
+      /^Group id:analysts +mint orders\.analysts +orders\/my_app +role app +db +orders-analysts$/m,
+    )
     expect(review).toMatch(/^orders +Unmanaged +.*postgres/m)
 
     const ofUser = await run(auditor, '#teams-review-person', (block) => block.replace(/maria_\w+/, username))

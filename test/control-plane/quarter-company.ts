@@ -85,6 +85,7 @@ export async function startCompany(atEnd: AtEnd) {
   }
 
   return {
+    place,
     servers,
     kubectl,
     operator,

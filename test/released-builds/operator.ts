@@ -3,6 +3,7 @@ import { join } from 'node:path'
 import { isDeepStrictEqual } from 'node:util'
 import { expect } from 'vitest'
 import { LOGIN_SEEN } from '../../src/controllers/operator/kubernetes/account-secret.ts'
+import { ACCESS } from '../../src/credentials/secret/access.ts'
 import { openKubeconfig } from '../../src/k8s/node-kubeconfig.ts'
 import { GROUP } from '../support/control-plane/aggregated.ts'
 import type { DatabaseServer } from '../support/databases/server.ts'
@@ -47,19 +48,25 @@ async function changesStatus(admin: Admin, request: Request): Promise<boolean> {
   return !isDeepStrictEqual(before.status, after.status)
 }
 
-/** Whether the request only notes a Login on a Secret, which today's operator does once for each stored password. */
-async function onlyNotesLogin(admin: Admin, request: Request): Promise<boolean> {
+/** Whether the request only adds the Login or the access level to a Secret, which today's operator does once for each. */
+async function onlyAddsNote(admin: Admin, request: Request): Promise<boolean> {
   const { pathname } = new URL(request.url)
   if (request.method !== 'PUT' || !pathname.includes('/secrets/')) return false
   const before: Anything = await admin.get(pathname)
   const { data, metadata }: Anything = await request.clone().json()
-  const { [LOGIN_SEEN]: note, ...annotations } = metadata.annotations
+  const added = [LOGIN_SEEN, ACCESS].filter(
+    (key) => key in metadata.annotations && !(key in before.metadata.annotations),
+  )
+  const annotations = Object.fromEntries(
+    Object.entries(metadata.annotations).filter(([key]) => !added.includes(key)),
+  )
   const contents = [before.data, before.metadata.labels, before.metadata.annotations]
-  return note !== undefined && isDeepStrictEqual([data, metadata.labels, annotations], contents)
+  return added.length > 0 && isDeepStrictEqual([data, metadata.labels, annotations], contents)
 }
 
 /** The version that each Secret had before such a note, by its new version. */
 const versionsBeforeNotes = new Map<string, string>()
+const versionBeforeNotes = (version: string) => versionsBeforeNotes.get(version) ?? version
 
 /** With the rights that are installed. A proxy notes its calls to Kubernetes. */
 export async function startOperator(cluster: RealCluster, version: Version, options: Options) {
@@ -70,14 +77,17 @@ export async function startOperator(cluster: RealCluster, version: Version, opti
   const proxy = await startApiProxy(async (request) => {
     const { pathname } = new URL(request.url)
     if (await changesStatus(cluster.admin, request)) statusChanges.push(pathname)
-    if (!(await onlyNotesLogin(cluster.admin, request))) {
+    if (!(await onlyAddsNote(cluster.admin, request))) {
       if (request.method !== 'GET') writes.push(`${request.method} ${pathname}`)
       return access.fetch(request)
     }
     const before: Anything = await request.clone().json()
     const response = await access.fetch(request)
     const after: Anything = await response.clone().json()
-    versionsBeforeNotes.set(after.metadata.resourceVersion, before.metadata.resourceVersion)
+    versionsBeforeNotes.set(
+      after.metadata.resourceVersion,
+      versionBeforeNotes(before.metadata.resourceVersion),
+    )
     return response
   })
   const file = join(cluster.plane.folder, `operator-${version}.kubeconfig`)
@@ -101,7 +111,7 @@ export async function startOperator(cluster: RealCluster, version: Version, opti
 
   return {
     passes,
-    /** Leaves out the first note of a Login on each Secret. */
+    /** Leaves out the first note of a Login or an access level on each Secret. */
     writes: () => [...writes],
     /** The paths of the writes that would change a status. */
     statusChanges: () => [...statusChanges],
@@ -115,7 +125,7 @@ export const factsIn = ({ status }: Anything) => ({
     ({ credential, username, secretVersion, state, hasOtherPassword, afterRevoke }: Anything) => ({
       credential,
       username,
-      secretVersion: versionsBeforeNotes.get(secretVersion) ?? secretVersion,
+      secretVersion: versionBeforeNotes(secretVersion),
       state,
       hasOtherPassword,
       afterRevoke,
@@ -125,7 +135,7 @@ export const factsIn = ({ status }: Anything) => ({
     ({ name, credential, secretVersion, state, people, appliedVersions }: Anything) => ({
       name,
       credential,
-      secretVersion,
+      secretVersion: versionBeforeNotes(secretVersion),
       state,
       people,
       appliedVersions: appliedVersions?.split(' ').sort(),

@@ -2,9 +2,11 @@
  * An upgrade from format 4, on a real API server and one server of each kind. Today's operator takes the users over,
  * and then the released one runs beside it. The tests build on each other.
  */
+
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest'
 import { setsIn } from '../../support/control-plane/account-set-place.ts'
 import { type Client, runOnce } from '../../support/databases/server.ts'
+import type { Anything } from '../../support/kube.ts'
 import {
   loadSets,
   type StoredAccount,
@@ -149,10 +151,15 @@ function checkTakeover(): void {
     today = await start('today')
     await onEachSite(async (site) => {
       const { username } = site.lock
-      const { metadata } = await cluster.admin.get(credentialPath(site, `behind.${username}`))
       const readUsers = async () => (await readSet(site, 'behind')).status.users
-      const hasTried = expect.objectContaining({ username, secretVersion: metadata.resourceVersion })
-      await expect.poll(readUsers, SOON).toContainEqual(hasTried)
+      // The Secret gets a new version when the operator notes its access level.
+      async function hasTried(): Promise<boolean> {
+        const { metadata } = await cluster.admin.get(credentialPath(site, `behind.${username}`))
+        return (await readUsers()).some(
+          (row: Anything) => row.username === username && row.secretVersion === metadata.resourceVersion,
+        )
+      }
+      await expect.poll(hasTried, SOON).toBe(true)
       expect(await readUsers()).toContainEqual(expect.objectContaining({ username, state: 'Pending' }))
       expect(await site.server.passwordChanges(username), site.engine).toEqual([])
     })

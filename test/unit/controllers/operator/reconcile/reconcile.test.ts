@@ -45,6 +45,7 @@ describe('account Secrets', () => {
     expect(metadata.annotations).toEqual({
       [`${PREFIX}/format`]: 'scram-sha-256',
       [`${PREFIX}/max-ttl`]: '1h',
+      [`delivery.${PREFIX}/access`]: 'role readers',
       [`${PREFIX}/tls-mode`]: 'verify-full',
       [`${PREFIX}/address`]: 'postgresql://pg.db.svc:5432/app',
     })
@@ -69,7 +70,11 @@ describe('account Secrets', () => {
     const before = world.secret('jane')
     world.edit({ accounts: [{ name: 'jane', users: 1, deliverTo: 'shop/jane' }] })
     await world.reconcile()
-    const { [`${PREFIX}/max-ttl`]: _gone, ...kept } = before.metadata.annotations
+    const {
+      [`${PREFIX}/max-ttl`]: _ttl,
+      [`delivery.${PREFIX}/access`]: _access,
+      ...kept
+    } = before.metadata.annotations
     expect(world.secret('jane').metadata.annotations).toEqual({
       ...kept,
       [`${PREFIX}/deliver-to`]: 'shop/jane',

@@ -41,6 +41,7 @@ describe("a team's Secret", () => {
       [`${KEY}tls-mode`]: 'verify-full',
       [`${KEY}team-format`]: 'scram-sha-256',
       [`${KEY}max-ttl`]: '8h',
+      [`delivery.${KEY}access`]: 'role readers',
       [`${KEY}require-reason`]: 'true',
       [`${KEY}address`]: 'postgresql://pg.db.svc:5432/app',
     })
