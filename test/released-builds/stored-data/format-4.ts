@@ -2,7 +2,6 @@
  * An upgrade from format 4, on a real API server and one server of each kind. Today's operator takes the users over,
  * and then the released one runs beside it. The tests build on each other.
  */
-
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest'
 import { setsIn } from '../../support/control-plane/account-set-place.ts'
 import { type Client, runOnce } from '../../support/databases/server.ts'

@@ -64,6 +64,21 @@ describe('account Secrets', () => {
     })
   })
 
+  test('the access level is noted once it is applied, in a version that the status reports', async () => {
+    const world = await readyWorld([JANE])
+    const readNote = () => world.secret('jane').metadata.annotations[`delivery.${PREFIX}/access`]
+    world.edit({ accounts: [{ ...JANE, memberOf: ['writers'] }] })
+    world.server.problem = { reason: 'Unreachable', message: 'no route' }
+    await world.reconcile()
+    expect(readNote()).toBe('role readers')
+    world.server.problem = undefined
+    await world.reconcile()
+    expect(readNote()).toBe('role writers')
+    expect(world.set().status?.users).toMatchObject([
+      { state: 'Applied', secretVersion: world.secret('jane').metadata.resourceVersion },
+    ])
+  })
+
   test('a change of the account keeps the password and its record', async () => {
     const world = await readyWorld([JANE])
     world.mint('jane')
