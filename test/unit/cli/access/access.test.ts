@@ -224,7 +224,7 @@ describe('passwords', () => {
     ],
     ['an account that was never minted', { ...unissued, password: { origin: 'NotIssued' } }, undefined],
     ['a deleted Secret', { ...unissued, password: { origin: 'NotIssued', setElsewhere: true } }, 'Works'],
-    ['a removed value', { ...unissued, password: { origin: 'NotIssued', changedOutside: true } }, 'MayWork'],
+    ['a removed value', { ...pending, password: { origin: 'NotIssued', changedOutside: true } }, 'MayWork'],
     ['a stale password', stale, undefined],
     [
       'a newer password beside a stale one',
