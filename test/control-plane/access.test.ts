@@ -359,7 +359,7 @@ test('"who can get one" agrees with SubjectAccessReviews', async () => {
   expect(allowed.size).toBeLessThan(cases.length / 2)
 })
 
-test('the command of the manual finds who has minted what between two dates', async () => {
+test('the command of the manual ignores dry runs, failures and lines that are not entries', async () => {
   const results = [
     await mint('orders.web/mint', { reason: 'a dry run' }, '?dryRun=All'),
     await mint('orders.gone/mint', { reason: 'a failure' }),
@@ -387,7 +387,8 @@ test('the command of the manual finds who has minted what between two dates', as
     reason: 'INC-2041',
   }
   expect(await between(-1, 1)).toMatchObject([minted, minted])
-  expect([await between(-3, -1), await between(1, 3)]).toEqual([[], []])
+  expect(await between(-3, -1)).toEqual([])
+  expect(await between(1, 3)).toMatchObject([{ ...minted, until: null }])
 })
 
 // This comes last, because it takes permissions from the mint service.
