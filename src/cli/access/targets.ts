@@ -59,7 +59,7 @@ interface Target extends Name {
 }
 
 /** A permission's objects in a namespace, or in any namespace. */
-export interface Targets {
+interface Targets {
   readonly byName: ReadonlyMap<string, readonly Target[]>
   /** What all of them lead to. */
   readonly databases: readonly Database[]
