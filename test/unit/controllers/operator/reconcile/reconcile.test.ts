@@ -45,6 +45,7 @@ describe('account Secrets', () => {
     expect(metadata.annotations).toEqual({
       [`${PREFIX}/format`]: 'scram-sha-256',
       [`${PREFIX}/max-ttl`]: '1h',
+      [`delivery.${PREFIX}/access`]: 'role readers',
       [`${PREFIX}/tls-mode`]: 'verify-full',
       [`${PREFIX}/address`]: 'postgresql://pg.db.svc:5432/app',
     })
@@ -63,13 +64,32 @@ describe('account Secrets', () => {
     })
   })
 
+  test('the access level is noted once it is applied, in a version that the status reports', async () => {
+    const world = await readyWorld([JANE])
+    const readNote = () => world.secret('jane').metadata.annotations[`delivery.${PREFIX}/access`]
+    world.edit({ accounts: [{ ...JANE, memberOf: ['writers'] }] })
+    world.server.problem = { reason: 'Unreachable', message: 'no route' }
+    await world.reconcile()
+    expect(readNote()).toBe('role readers')
+    world.server.problem = undefined
+    await world.reconcile()
+    expect(readNote()).toBe('role writers')
+    expect(world.set().status?.users).toMatchObject([
+      { state: 'Applied', secretVersion: world.secret('jane').metadata.resourceVersion },
+    ])
+  })
+
   test('a change of the account keeps the password and its record', async () => {
     const world = await readyWorld([JANE])
     world.mint('jane')
     const before = world.secret('jane')
     world.edit({ accounts: [{ name: 'jane', users: 1, deliverTo: 'shop/jane' }] })
     await world.reconcile()
-    const { [`${PREFIX}/max-ttl`]: _gone, ...kept } = before.metadata.annotations
+    const {
+      [`${PREFIX}/max-ttl`]: _ttl,
+      [`delivery.${PREFIX}/access`]: _access,
+      ...kept
+    } = before.metadata.annotations
     expect(world.secret('jane').metadata.annotations).toEqual({
       ...kept,
       [`${PREFIX}/deliver-to`]: 'shop/jane',
