@@ -2,6 +2,7 @@
 import type { Failure } from '../core/failure.ts'
 import { textAt } from '../core/json.ts'
 import { withKeptAccess } from '../core/kept-access.ts'
+import { LEFT_SESSIONS_OPEN } from '../core/kept-sessions.ts'
 import { ONLY_LACKS_DATABASE } from '../core/missing-database.ts'
 import { adviseOnPooler } from '../core/pooler.ts'
 import { NAMED, oncePerList, oncePerObject, read, type Shaped } from '../core/shape.ts'
@@ -351,7 +352,6 @@ function describeRevoke({ afterRevoke, keepsSessions }: User): string {
   const otherWorks = "The user's other password still works"
   if (afterRevoke === 'SessionsEnded')
     return `has removed the password and terminated every session. ${otherWorks}`
-  if (afterRevoke === 'SessionsKept')
-    return `has removed the password and left the sessions open. ${otherWorks}`
+  if (afterRevoke === 'SessionsKept') return `${LEFT_SESSIONS_OPEN}. ${otherWorks}`
   return `has locked the user${keepsSessions ? ', but its sessions remain open' : ' and terminated its sessions'}`
 }

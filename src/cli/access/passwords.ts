@@ -1,6 +1,6 @@
 /** Answers "who has a password now?" and "who may still be connected?" from the Credentials. */
 import type { Credential } from '../../client/client.ts'
-import { judgeAccess, mayHaveAccess, neverEndsSessions } from '../../client/verdict.ts'
+import { judgeAmong, mayHaveAccess, neverEndsSessions } from '../../client/verdict.ts'
 import { fullName } from '../../k8s/crds/login.ts'
 import { entryOf, findAccess, indexEntries, listEntries } from './entries.ts'
 import type { Password } from './report.ts'
@@ -17,17 +17,12 @@ function findMint({ status: { password, history } }: Credential) {
 /** Lists the accounts that somebody may be able to use. An ended password is listed only if its sessions may remain. */
 export function listPasswords({ credentials, sets, logins }: Accounts, now: number): readonly Password[] {
   const entries = indexEntries(listEntries(sets))
-  const teams = new Map(
-    credentials
-      .filter(({ metadata, spec }) => spec.team === metadata.name)
-      .map((team) => [fullName(team.metadata), team]),
-  )
+  const judge = judgeAmong(credentials, now)
   const users = new Map(
     logins.flatMap((login) => login.accounts.map((each) => [fullName(each), fullName(login)])),
   )
   return credentials.flatMap((credential) => {
-    const entryName = fullName(entryOf(credential))
-    const verdict = judgeAccess(credential, { now, team: teams.get(entryName) })
+    const verdict = judge(credential)
     if (verdict.password === 'None' || !mayHaveAccess(verdict)) return []
     const { metadata, spec, status } = credential
     const mint = findMint(credential)
@@ -41,7 +36,7 @@ export function listPasswords({ credentials, sets, logins }: Accounts, now: numb
       team: spec.team,
       slot: spec.slot,
       login: spec.deliverTo ?? users.get(fullName(metadata)),
-      access: findAccess(entries.get(entryName), credential),
+      access: findAccess(entries.get(fullName(entryOf(credential))), credential),
       mintedBy: mint && (mint.impersonator ? `${mint.impersonator} as ${mint.by}` : mint.by),
       mintedAt: mint?.at,
       expiresAt: status.password.expiresAt ?? mint?.expiresAt,

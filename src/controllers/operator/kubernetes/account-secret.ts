@@ -5,6 +5,7 @@ import { textAt } from '../../../core/json.ts'
 import { ACCOUNT_LABEL, ACCOUNT_SET_LABEL, TEAM_LABEL } from '../../../core/labels.ts'
 import { cutBytes, encodeData, utf8, withoutDays } from '../../../core/text.ts'
 import { credentialNamedBy, SECRET_SUFFIX } from '../../../credentials/naming.ts'
+import { ACCESS } from '../../../credentials/secret/access.ts'
 import { BASIC_AUTH, hasAccountLabel, readUsername } from '../../../credentials/secret/account-secret.ts'
 import { ADDRESS } from '../../../credentials/secret/address.ts'
 import { DELIVER_TO } from '../../../credentials/secret/consent.ts'
@@ -53,6 +54,7 @@ const MANAGED = [
   LOGIN_SEEN,
   MAX_TTL,
   NOT_AFTER,
+  ACCESS,
   ...FOR_CLIENTS,
   DUAL_PASSWORD,
   LOCKED_AT,

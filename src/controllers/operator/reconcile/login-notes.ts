@@ -89,6 +89,6 @@ export async function noteLogins(
 }
 
 /** A note that cannot be written must not keep a password from being reported as applied. */
-function skip(error: unknown): undefined {
+export function skip(error: unknown): undefined {
   if (!(error instanceof CallError)) throw error
 }

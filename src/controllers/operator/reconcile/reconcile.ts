@@ -14,6 +14,7 @@ import type {
   TeamStatus,
   UserStatus,
 } from '../../../k8s/crds/account-set.ts'
+import { noteAccess } from './access-notes.ts'
 import { prepareConvergeRequest, type ServerMemory, type Work } from './converge-options.ts'
 import type { DatabaseCache } from './database-cache.ts'
 import {
@@ -194,7 +195,7 @@ async function publishAddresses(
   return { ...previous, statuses, teams, keptAddress }
 }
 
-/** Phase 4: notes which Logins live in this cluster, and follows those of removed accounts. A revocation never waits for it. */
+/** Phase 4: notes the access levels and this cluster's Logins, and follows the Logins of removed accounts. A revocation never waits for it. */
 async function checkLogins(
   { services, observed, memory }: Context,
   previous: AfterMoves,
@@ -211,8 +212,13 @@ async function checkLogins(
   const work = { served, statuses: previous.statuses, clusterId: observed.clusterId, mustHurry }
 
   memory.orphans = await followOrphans(services, work, memory.orphans)
-  const { statuses, failed } = await noteLogins(services, work, memory.failedNotes)
-  memory.failedNotes = failed
+  const noted = await noteLogins(services, work, memory.failedNotes)
+  memory.failedNotes = noted.failed
+  // Without an answer, the rows are those of an earlier spec.
+  const statuses =
+    'problem' in previous.answer
+      ? noted.statuses
+      : await noteAccess(services.cluster, { ...work, statuses: noted.statuses })
   return { ...previous, statuses: withoutUnawaitedSessions(served, statuses, lastStatus) }
 }
 

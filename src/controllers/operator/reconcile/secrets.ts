@@ -11,6 +11,7 @@ import {
 } from '../kubernetes/account-secret.ts'
 import { fitsExceptForMove, withoutMove } from '../kubernetes/address.ts'
 import type { OperatorCluster } from '../kubernetes/cluster.ts'
+import { declareAccess } from './access-notes.ts'
 import { type Item, type Listed, toRejected } from './match.ts'
 
 /** Creates and updates the Secrets of the listed accounts. A changed address or CA follows later: see `moves.ts`. */
@@ -34,7 +35,7 @@ export async function writeSecrets(cluster: OperatorCluster, set: AccountSet, pl
 const markNewSecret = (item: Listed): Listed => (item.secret ? item : { ...item, hasNewSecret: true })
 
 async function writeSecret(cluster: OperatorCluster, set: AccountSet, item: Listed): Promise<Item> {
-  const empty = emptySecret(set, item.credential)
+  const empty = withDeclaration(emptySecret(set, item.credential), declareAccess(item))
   const { name } = empty.metadata
   const stored = await cluster.getSecret({ namespace: set.metadata.namespace, name })
   const found = stored && summarizeSecret(stored)

@@ -232,7 +232,7 @@ describe('passwords', () => {
       'Works',
     ],
     ['a stale password on an unchecked replica', { ...stale, uncheckedReplicas: ['b'] }, 'MayWork'],
-    ['a user that stays locked', { ...pending, staysLocked: true }, undefined],
+    ['a user that stays locked', { ...pending, staysLocked: true }, 'MayWork'],
     ['a user that a deletion has locked', { ...pending, lockedAt: AT }, undefined],
   ])('%s', async (_, status, state) => {
     const { passwords } = await review([credential('db', 'orders.a', {}, status)])

@@ -3,6 +3,7 @@
 import { TEAM_LABEL } from '../../../../core/labels.ts'
 import { withoutDays } from '../../../../core/text.ts'
 import { SECRET_SUFFIX } from '../../../../credentials/naming.ts'
+import { ACCESS } from '../../../../credentials/secret/access.ts'
 import { endDateOf, NOT_AFTER } from '../../../../credentials/secret/end-date.ts'
 import { MAX_TTL } from '../../../../credentials/secret/expiry-time.ts'
 import { LOCKED_AT } from '../../../../credentials/secret/locked-at.ts'
@@ -12,7 +13,12 @@ import { teamCredential } from '../../../../credentials/team/names.ts'
 import { TEAM_FORMAT, TEAM_OWNER } from '../../../../credentials/team/secrets.ts'
 import { SERVERS } from '../../../../databases/index.ts'
 import { CallError } from '../../../../k8s/client/call-error.ts'
-import type { AccountSet, TeamSpec, TeamStatus } from '../../../../k8s/crds/account-set.ts'
+import {
+  type AccountSet,
+  describeAccess,
+  type TeamSpec,
+  type TeamStatus,
+} from '../../../../k8s/crds/account-set.ts'
 import type { Secret } from '../../../../k8s/objects.ts'
 import {
   type AccountSecret,
@@ -62,6 +68,7 @@ const declareTeam = (set: AccountSet, team: TeamSpec, forClients: ForClients): D
     [LOCKED_AT]: undefined,
     [MAX_TTL]: withoutDays(team.maxTTL),
     [NOT_AFTER]: endDateOf(team),
+    [ACCESS]: describeAccess(team),
     [REQUIRE_REASON]: team.requireReason ? 'true' : undefined,
     ...declareForClients(set, forClients),
   },
