@@ -8,3 +8,5 @@ export const ACCOUNT_SET_LABEL = 'delivery.credentials.cozystack.io/account-set'
 export const TEAM_LABEL = 'credentials.cozystack.io/team'
 /** Marks the Secret of a slot. It holds a digest of the team and the person, which selects all of their slots. */
 export const SLOT_HOLDER_LABEL = 'credentials.cozystack.io/slot-holder'
+/** Marks the ConfigMap of a block, with the value "true", so that blocks can be listed. */
+export const BLOCK_LABEL = 'credentials.cozystack.io/block'

@@ -1,4 +1,5 @@
 /** Definitions shared by the web UI and the servers that serve it. */
+import { BLOCK_LABEL } from './labels.ts'
 
 /** The settings that the server writes into the HTML of the web UI. They contain no secrets. */
 export interface WebUiSettings {
@@ -31,3 +32,6 @@ export interface WebUiFiles {
 
 /** The API of Logins and AccountSets. The mint service does not serve it, so the hosted web UI shows neither. */
 export const DELIVERY_API = 'delivery.credentials.cozystack.io/v1alpha1'
+
+/** Selects the only ConfigMaps that the web UI reads. */
+export const BLOCK_SELECTOR = `${BLOCK_LABEL}=true`

@@ -7,10 +7,12 @@ import { ifUnchanged } from '../client/guard.ts'
 import { type Page, readPages } from '../client/pages.ts'
 import type { Fetch } from '../core/deps.ts'
 import { parseHttpDate } from '../core/text.ts'
-import { DELIVERY_API } from '../core/web-ui.ts'
+import { BLOCK_SELECTOR, DELIVERY_API } from '../core/web-ui.ts'
 import type { AccountSet } from '../k8s/crds/account-set.ts'
 import type { Login } from '../k8s/crds/login.ts'
 import type { Verb } from './issue/request.ts'
+import { type Block, type BlockConfigMap, findBlocks } from './teams/blocks.ts'
+import { MAX_SKEW_SECONDS } from './time.ts'
 
 export type Api = ReturnType<typeof createApi>
 
@@ -28,11 +30,6 @@ const PAGE_SIZE = 500
 const TIME_LIMIT_MS = 60_000
 /** The time limit of a dry run, for which a button waits. */
 const DRY_RUN_LIMIT_MS = 5000
-/**
- * The difference from the server's clock that is ignored, because the Date header has one-second resolution and is
- * delayed by the network.
- */
-const SKEW_TOLERANCE_MS = 5000
 
 export function createApi({ baseUrl, group, token, ...browser }: ApiOptions) {
   let skewMs = 0
@@ -40,16 +37,17 @@ export function createApi({ baseUrl, group, token, ...browser }: ApiOptions) {
     const response = await browser.fetch(request)
     const serverTime = parseHttpDate(response.headers.get('Date') ?? '')
     const difference = serverTime === undefined ? skewMs : serverTime - browser.now()
-    skewMs = Math.abs(difference) > SKEW_TOLERANCE_MS ? difference : 0
+    skewMs = Math.abs(difference) > MAX_SKEW_SECONDS * 1000 ? difference : 0
     return response
   }
   const client = createClient({ baseUrl, group, token, fetch })
   const limited = () => ({ signal: AbortSignal.timeout(TIME_LIMIT_MS) })
 
   /** Reads objects of one kind. The client cannot list all namespaces, and knows only Credentials. */
-  function reader<T>(apiVersion: string, kind: string) {
+  function reader<T>(apiVersion: string, kind: string, labelSelector?: string) {
+    const root = apiVersion === 'v1' ? 'api' : 'apis'
     const urlIn = (namespace: string) =>
-      `${baseUrl}/apis/${apiVersion}${namespace && `/namespaces/${namespace}`}/${kind.toLowerCase()}s`
+      `${baseUrl}/${root}/${apiVersion}${namespace && `/namespaces/${namespace}`}/${kind.toLowerCase()}s`
     return {
       get: ({ namespace, name }: Address) =>
         send<T>(toExchange(fetch), token, {
@@ -64,7 +62,7 @@ export function createApi({ baseUrl, group, token, ...browser }: ApiOptions) {
         const call = { url: urlIn(namespace), apiVersion, kind: `${kind}List` }
         const items: T[] = []
         const last = await readPages(items, (next) => {
-          const query = { limit: PAGE_SIZE, continue: next }
+          const query = { limit: PAGE_SIZE, continue: next, labelSelector }
           return send<Page<T>>(toExchange(fetch), token, { ...call, query, ...limited() })
         })
         return last.ok ? { ...last, value: items } : last
@@ -81,6 +79,10 @@ export function createApi({ baseUrl, group, token, ...browser }: ApiOptions) {
     credentials: reader<Credential>(`${group}/v1alpha1`, 'Credential'),
     logins: reader<Login>(DELIVERY_API, 'Login'),
     accountSets: reader<AccountSet>(DELIVERY_API, 'AccountSet'),
+    async listBlocks(namespace: string): Promise<Answer<readonly Block[]>> {
+      const listed = await reader<BlockConfigMap>('v1', 'ConfigMap', BLOCK_SELECTOR).list(namespace)
+      return listed.ok ? { ...listed, value: await findBlocks(listed.value) } : listed
+    },
     dryRun: (verb: Verb, address: Address) =>
       client[verb](address, { dryRun: true, signal: AbortSignal.timeout(DRY_RUN_LIMIT_MS) }),
     mint: (shown: Credential, expirationSeconds: number | undefined, reason?: string) =>

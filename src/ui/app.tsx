@@ -13,6 +13,7 @@ import { LoginDetails, LoginList } from './delivery/logins.tsx'
 import { Header } from './header.tsx'
 import { useNavigation } from './navigation.ts'
 import { Empty } from './parts/states.tsx'
+import { ListTitle } from './parts/titles.tsx'
 import { formatRoute, isValidRoute } from './route.ts'
 
 export function App({ settings }: { readonly settings: WebUiSettings }) {
@@ -31,9 +32,12 @@ export function App({ settings }: { readonly settings: WebUiSettings }) {
     const { section, namespace, name } = route
     if (!isValidRoute(route)) {
       return (
-        <Empty title="Invalid URL" level={1}>
-          Namespaces and names can contain only lowercase letters, digits, “-” and “.”.
-        </Empty>
+        <ListTitle
+          title={name === undefined ? 'Invalid namespace' : 'Invalid URL'}
+          about="Namespaces and names can contain only lowercase letters, digits, “-” and “.”."
+          section={section}
+          namespace={namespace}
+        />
       )
     }
     if (section === 'accounts' && name) return <Account namespace={namespace} name={name} />

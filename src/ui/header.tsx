@@ -2,6 +2,7 @@
  * The top bar of the web UI. It links to the sections, and shows the kubeconfig context or the server in use. In a
  * sandbox, it has a menu for switching between the example users.
  */
+import { isName } from '../client/address.ts'
 import { useWebUi } from './context.ts'
 import { Link } from './parts/link.tsx'
 import type { Route } from './route.ts'
@@ -22,6 +23,8 @@ interface HeaderProps {
 export function Header({ route, token: chosen, onToken }: HeaderProps) {
   const { settings, showsDelivery } = useWebUi()
   const { caller } = settings
+  const isValid = route.namespace === '' || isName(route.namespace)
+  const namespace = isValid ? route.namespace : (settings.namespace ?? '')
   return (
     <header class="top">
       <span class="brand">
@@ -31,11 +34,7 @@ export function Header({ route, token: chosen, onToken }: HeaderProps) {
       <nav aria-label="Sections">
         {SECTIONS.filter(({ section }) => showsDelivery || section === 'accounts').map(
           ({ section, label }) => (
-            <Link
-              key={section}
-              to={{ section, namespace: route.namespace }}
-              isCurrent={section === route.section}
-            >
+            <Link key={section} to={{ section, namespace }} isCurrent={section === route.section}>
               {label}
             </Link>
           ),

@@ -19,6 +19,9 @@ function formatPlace({ route, selection, user }: Place): string {
   return user === null ? url : `${url}&${new URLSearchParams({ user })}`
 }
 
+/** Keeps keyboard users in the view after the element that had the focus is gone. */
+export const focusView = (): void => document.querySelector('main')?.focus({ preventScroll: true })
+
 export function useNavigation(firstNamespace: string | undefined) {
   const read = (): Place => ({
     route: parseRoute(location.search, firstNamespace),
@@ -53,8 +56,7 @@ export function useNavigation(firstNamespace: string | undefined) {
     navigate(route: Route): void {
       change({ route }, 'pushState')
       scrollTo(0, 0)
-      // The link that had the focus is gone.
-      document.querySelector('main')?.focus({ preventScroll: true })
+      focusView()
     },
     select: (selection: Selection) => change({ selection }),
     chooseUser: (user: string) => change({ user }),

@@ -2,6 +2,12 @@
 
 export const [MINUTE, HOUR, DAY] = [60, 3600, 86_400]
 
+/**
+ * The difference from the server's clock that is ignored, because the Date header has one-second resolution and is
+ * delayed by the network.
+ */
+export const MAX_SKEW_SECONDS = 5
+
 const UNITS = [
   { name: 'day', seconds: DAY },
   { name: 'hour', seconds: HOUR },
@@ -27,15 +33,21 @@ export function exactly(seconds: number): string {
 /** Returns the seconds until a timestamp, which are negative for one in the past. */
 export const secondsUntil = (timestamp: string, now: number): number => (Date.parse(timestamp) - now) / 1000
 
+/** Formats a time span that lies ahead. Below three days, it counts hours, because rounding to days would lose too much. */
+const ahead = (seconds: number): string =>
+  seconds >= DAY && seconds < 3 * DAY - HOUR / 2
+    ? plural(Math.round(seconds / HOUR), 'hour')
+    : roughly(seconds, Math.round)
+
 export function relative(timestamp: string, now: number): string {
   const seconds = secondsUntil(timestamp, now)
-  if (seconds >= 1) return `in ${roughly(seconds, Math.round)}`
+  if (seconds >= 1) return `in ${ahead(seconds)}`
   return seconds > -MINUTE ? 'just now' : `${roughly(-seconds)} ago`
 }
 
 /** Formats the remaining time, such as "0:59:58". A day or more is given roughly. */
 export function countdown(seconds: number): string {
-  if (seconds >= DAY) return roughly(seconds, Math.round)
+  if (seconds >= DAY) return ahead(seconds)
   const part = (value: number) => String(Math.floor(value) % 60).padStart(2, '0')
   return `${Math.floor(seconds / HOUR)}:${part(seconds / MINUTE)}:${part(seconds)}`
 }

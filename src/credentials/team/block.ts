@@ -4,10 +4,10 @@
  */
 import { sha256 } from '#digests'
 import { filledAt } from '../../core/json.ts'
+import { BLOCK_LABEL } from '../../core/labels.ts'
 import { tidy, utf8 } from '../../core/text.ts'
 
-/** Marks a block, with the value "true", so that blocks can be listed. */
-export const BLOCK_LABEL = 'credentials.cozystack.io/block'
+export { BLOCK_LABEL }
 
 /**
  * Closes the gap between a new block and a mint request that has already checked for it. The plugin waits this long

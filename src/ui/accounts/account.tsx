@@ -1,28 +1,36 @@
 /** The detail view of an account or team. It requires only `get`, so it works with a Role limited to that Credential. */
 
-import { useState } from 'hono/jsx/dom'
-import { findApplied } from '../../client/applied.ts'
+import { useEffect, useRef, useState } from 'hono/jsx/dom'
 import type { Address, Credential } from '../../client/client.ts'
-import { hasPassword, isPlaintext } from '../../client/password-state.ts'
-import { findExpiry } from '../../core/expired.ts'
+import { isPlaintext } from '../../client/password-state.ts'
 import { visible } from '../../core/text.ts'
 import { useWebUi } from '../context.ts'
 import { IssueDialog } from '../issue/dialog.tsx'
 import type { IssueRequest, Verb } from '../issue/request.ts'
-import { useLive } from '../live.ts'
+import { ifCurrent, type Polled, useLive } from '../live.ts'
+import { focusView } from '../navigation.ts'
 import { CopyButton } from '../parts/copy.tsx'
 import { DeliveryLink } from '../parts/link.tsx'
 import { Badge, Card, Fact, FullTime, Mark } from '../parts/marks.tsx'
 import { ReadState } from '../parts/states.tsx'
 import { ObjectTitle } from '../parts/titles.tsx'
-import { OBJECT_PACE } from '../poll.ts'
+import { LIST_PACE, OBJECT_PACE } from '../poll.ts'
 import { TeamAccess } from '../teams/access.tsx'
-import { describePerson, hasTeamsName } from '../teams/people.ts'
+import { BlockNotice } from '../teams/block-notice.tsx'
+import { describePerson, hasPersonsName, hasTeamsName } from '../teams/people.ts'
 import { exactly, plural } from '../time.ts'
 import { History } from './history.tsx'
+import { indexTeams, type Judged, judge } from './judged.ts'
 import { Notices, RejectionNotice } from './notices.tsx'
-import { chooseOffers } from './offers.ts'
-import { describeState, describeWorks, findEnd } from './summary.ts'
+import { chooseOffers, type Offers } from './offers.ts'
+import {
+  describeState,
+  describeWorks,
+  explainVerdict,
+  findEnd,
+  hasExpired,
+  hasLivePassword,
+} from './summary.ts'
 import { useTrial } from './trial.ts'
 
 export function Account({ namespace, name }: Address) {
@@ -31,11 +39,13 @@ export function Account({ namespace, name }: Address) {
   const [request, setRequest] = useState<IssueRequest | undefined>(undefined)
   const [attempt, setAttempt] = useState(0)
   const { value: credential } = live
-  const offers = credential ? chooseOffers(credential, api.now()) : {}
+  const { account, listed, awaitsTeam } = useVerdict(credential)
+  const offers = account ? chooseOffers(account) : {}
   const mint = useTrial('mint', offers.mint ? credential : undefined, attempt)
   const revoke = useTrial('revoke', offers.revoke ? credential : undefined, attempt)
   const open = (verb: Verb) => () => setRequest(credential && { verb, shown: credential })
   const retry = () => setAttempt(attempt + 1)
+  useFocusAfterDialog(request !== undefined, offers)
   return (
     <div class="view">
       <ObjectTitle list="Accounts" section="accounts" namespace={namespace} name={name}>
@@ -49,7 +59,7 @@ export function Account({ namespace, name }: Address) {
             {offers.revoke}
           </button>
         )}
-        {offers.mint && mint.isDone && !mint.rejection && (
+        {offers.mint && mint.isDone && !mint.rejection && !awaitsTeam && (
           <button key="mint" type="button" class="primary" onClick={open('mint')}>
             {offers.mint}
           </button>
@@ -62,11 +72,12 @@ export function Account({ namespace, name }: Address) {
       {offers.revoke && revoke.rejection && (
         <RejectionNotice key="revoke" verb="revoke" rejection={revoke.rejection} onRetry={retry} />
       )}
-      {credential && <Details credential={credential} />}
+      {account && <Details account={account} listed={listed} />}
       {request && (
         <IssueDialog
           request={request}
           live={live}
+          team={account?.team}
           onAnswer={live.invalidate}
           onClose={() => setRequest(undefined)}
         />
@@ -75,43 +86,86 @@ export function Account({ namespace, name }: Address) {
   )
 }
 
-function Details({ credential }: { readonly credential: Credential }) {
+/**
+ * Judges the account. The namespace is listed only for a team's page, which shows the members, and for a member whose
+ * password is in doubt, because the team may show that it has ended.
+ */
+function useVerdict(credential: Credential | undefined) {
+  const { api } = useWebUi()
+  const now = api.now()
+  const isInDoubt =
+    credential?.spec.team !== undefined && judge(credential, { now }).verdict.password === 'MayWork'
+  const needsList = credential !== undefined && (isInDoubt || hasTeamsName(credential))
+  const listed = useLive(
+    needsList ? () => api.credentials.list(credential.metadata.namespace) : undefined,
+    { ...LIST_PACE, endsOnDenial: true },
+    credential?.metadata.resourceVersion,
+  )
+  const account =
+    credential && judge(credential, { now, team: indexTeams(ifCurrent(listed) ?? [])(credential) })
+  return { account, listed, awaitsTeam: isInDoubt && !listed.value && !listed.failure }
+}
+
+/** A dialog returns the focus to its button, but a revocation can remove that button before or after the dialog closes. */
+function useFocusAfterDialog(isOpen: boolean, { mint, revoke }: Offers): void {
+  const wasOpen = useRef(false)
+  useEffect(() => {
+    if (isOpen) wasOpen.current = true
+    else if (wasOpen.current && document.activeElement === document.body) focusView()
+  }, [isOpen, mint, revoke])
+}
+
+function Details({
+  account,
+  listed,
+}: {
+  readonly account: Judged
+  readonly listed: Polled<readonly Credential[]>
+}) {
+  const { credential } = account
   const isTeam = hasTeamsName(credential)
   return (
     <div class="view">
-      <Notices credential={credential} />
+      <Notices account={account} />
+      {hasPersonsName(credential) && <BlockNotice member={credential} />}
       <div class="columns">
         <Card title={isTeam ? 'Your account' : 'Details'}>
-          <Facts credential={credential} />
+          <Facts account={account} />
         </Card>
         <Card title={isTeam ? 'Your history' : 'History'}>
-          <History entries={credential.status.history} />
+          <History account={account} />
         </Card>
       </div>
-      {isTeam && <TeamAccess team={credential} />}
+      {isTeam && <TeamAccess team={credential} listed={listed} />}
     </div>
   )
 }
 
-function Facts({ credential }: { readonly credential: Credential }) {
+/** Names the end of a password. It is "Ended" only if the verdict agrees. */
+function nameEnd({ credential, verdict }: Judged): string {
+  if (hasExpired(credential) && verdict.reason !== 'LockedByDeletion') return 'Expired'
+  if (verdict.password === 'Ended') return 'Ended'
+  return credential.status.password.origin === 'Revoked' ? 'Revoked' : 'Expires'
+}
+
+function Facts({ account }: { readonly account: Judged }) {
+  const { credential } = account
   const { user, person, address, format, maxExpirationSeconds, accountSet, application } = credential.spec
   const { notAfter } = credential.spec
   const { sessions } = credential.status
-  const end = findEnd(credential)
+  const end = findEnd(account)
   const { namespace } = credential.metadata
   return (
     <dl>
       <Fact name="State">
-        <Badge {...describeState(credential)} />
+        <Badge {...describeState(account)} />
       </Fact>
       <Fact name="Password">
-        <Mark {...describeWorks(credential)} />
-        <p class="muted">{visible(findApplied(credential)?.message ?? '')}</p>
+        <Mark {...describeWorks(account)} />
+        <p class="muted">{visible(explainVerdict(account))}</p>
       </Fact>
-      {(end || hasPassword(credential)) && (
-        <Fact name={findExpiry(credential) ? 'Expired' : 'Expires'}>
-          {end ? <FullTime at={end} /> : 'Never'}
-        </Fact>
+      {(end || hasLivePassword(account)) && (
+        <Fact name={nameEnd(account)}>{end ? <FullTime at={end} /> : 'Never'}</Fact>
       )}
       {notAfter && (
         <Fact name="End date">

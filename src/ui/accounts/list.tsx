@@ -14,6 +14,7 @@ import { saveFile } from '../save-file.ts'
 import { plural } from '../time.ts'
 import { toCsv } from './csv.ts'
 import { Filters } from './filters.tsx'
+import { judgeAll } from './judged.ts'
 import { type Selection, selectRows, sortRows } from './select.ts'
 import { AccountTable } from './table.tsx'
 
@@ -69,18 +70,19 @@ interface SelectedProps extends SelectionProps {
 
 function Selected({ credentials, showsNamespace, selection, onSelect }: SelectedProps) {
   const { api } = useWebUi()
+  const accounts = useMemo(() => judgeAll(credentials, api.now()), [credentials])
   const rows = useMemo(
-    () => sortRows(credentials, selection),
-    [credentials, selection.sortBy, selection.isDescending],
+    () => sortRows(accounts, selection),
+    [accounts, selection.sortBy, selection.isDescending],
   )
-  const selected = selectRows(rows, selection, api.now())
+  const selected = selectRows(rows, selection)
   const total = plural(credentials.length, 'account')
   return (
     <div class="view">
-      <Filters credentials={credentials} selection={selection} onSelect={onSelect} />
+      <Filters accounts={accounts} selection={selection} onSelect={onSelect} />
       {selected.length > 0 ? (
         <AccountTable
-          credentials={selected}
+          accounts={selected}
           showsNamespace={showsNamespace}
           selection={selection}
           onSelect={onSelect}

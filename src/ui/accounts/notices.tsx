@@ -1,5 +1,5 @@
 /** The notices on the page of an account. Most of them explain why a button is missing. */
-import type { Credential, Failure } from '../../client/client.ts'
+import type { Failure } from '../../client/client.ts'
 import { capitalize, visible } from '../../core/text.ts'
 import { useWebUi } from '../context.ts'
 import { explainWrite } from '../failures.ts'
@@ -8,20 +8,27 @@ import { DeliveryLink, Link } from '../parts/link.tsx'
 import { routeToLogin } from '../route.ts'
 import { hasPersonsName, hasTeamsName } from '../teams/people.ts'
 import { absolute } from '../time.ts'
+import { isAbandoned, type Judged } from './judged.ts'
 import { RotateCommand } from './rotate-command.tsx'
-import { belongsToLogin, hasEnded } from './summary.ts'
+import { belongsToLogin, findMessage, hasEnded } from './summary.ts'
 
-export function Notices({ credential }: { readonly credential: Credential }) {
-  const { api } = useWebUi()
-  const { metadata, spec, status } = credential
-  const { message } = status.password
+export function Notices({ account }: { readonly account: Judged }) {
+  const { credential, now } = account
+  const { metadata, spec } = credential
+  const message = findMessage(account)
   return (
     <div class="warnings">
       {message && <p class="notice waiting">{capitalize(visible(message))}.</p>}
-      {spec.notAfter && hasEnded(credential, api.now()) && (
+      {spec.notAfter && hasEnded(credential, now) && (
         <p class="notice waiting">
           Access to this {spec.team ? 'team' : 'account'} ended on {absolute(spec.notAfter)}. To allow minting
           again, an administrator must move <code>notAfter</code> in the AccountSet.
+        </p>
+      )}
+      {isAbandoned(account) && (
+        <p class="notice">
+          Access to this {spec.team ? 'team' : 'account'} ended when its AccountSet was deleted. To allow
+          minting again, an administrator must create the AccountSet again.
         </p>
       )}
       {belongsToLogin(credential) && <LoginNotice login={spec.deliverTo} />}

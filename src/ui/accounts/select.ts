@@ -1,9 +1,8 @@
 /** Searching, filtering and sorting for the accounts table. */
-import { findApplied } from '../../client/applied.ts'
-import type { Credential } from '../../client/client.ts'
-import { findBirth, findMinter, findReason, hasPassword, isPlaintext } from '../../client/password-state.ts'
+import { findBirth, findMinter, findReason, isPlaintext } from '../../client/password-state.ts'
 import { DAY, secondsUntil } from '../time.ts'
-import { describeState, describeWorks, findEnd } from './summary.ts'
+import { isUnapplied, type Judged } from './judged.ts'
+import { describeState, describeWorks, findEnd, hasLivePassword } from './summary.ts'
 
 export interface Selection {
   readonly search: string
@@ -22,24 +21,22 @@ export const NO_SELECTION: Selection = {
   isDescending: false,
 }
 
-interface Limits {
-  readonly oldAfterDays: number
-  readonly now: number
-}
-
 /** Whether the password is older than `oldAfterDays`. One of unknown age counts too, because it is at least as suspect. */
-function isOld(credential: Credential, { oldAfterDays, now }: Limits): boolean {
-  const birth = findBirth(credential)
-  return birth === undefined ? hasPassword(credential) : -secondsUntil(birth, now) > oldAfterDays * DAY
+function isOld(account: Judged, oldAfterDays: number): boolean {
+  const birth = findBirth(account.credential)
+  return hasLivePassword(account) && (!birth || -secondsUntil(birth, account.now) > oldAfterDays * DAY)
 }
 
 export const FILTERS = {
-  overdue: { label: 'Overdue', test: ({ status }) => status.password.overdue === true },
-  notApplied: { label: 'Not applied', test: (credential) => findApplied(credential)?.status === 'False' },
-  changedOutside: { label: 'Changed outside', test: ({ status }) => status.password.changedOutside === true },
-  plaintext: { label: 'Plaintext', test: isPlaintext },
+  overdue: { label: 'Overdue', test: ({ verdict }) => verdict.reason === 'Overdue' },
+  notApplied: { label: 'Not applied', test: isUnapplied },
+  changedOutside: {
+    label: 'Changed outside',
+    test: ({ credential }) => credential.status.password.changedOutside === true,
+  },
+  plaintext: { label: 'Plaintext', test: ({ credential }) => isPlaintext(credential) },
   old: { label: 'Older than', test: isOld },
-} satisfies Record<string, { label: string; test: (credential: Credential, limits: Limits) => boolean }>
+} satisfies Record<string, { label: string; test: (account: Judged, oldAfterDays: number) => boolean }>
 
 export type FilterName = keyof typeof FILTERS
 
@@ -48,38 +45,40 @@ export type FilterName = keyof typeof FILTERS
  * UTC.
  */
 export const COLUMNS = {
-  name: { label: 'Account', key: ({ metadata }) => `${metadata.namespace} ${metadata.name}` },
-  user: { label: 'User', key: ({ spec }) => spec.user },
-  state: { label: 'State', key: (credential) => describeState(credential).label },
-  works: { label: 'Password', key: (credential) => describeWorks(credential).label },
-  age: { label: 'Age', key: findBirth },
-  by: { label: 'Minted by', key: findMinter },
-  ends: { label: 'Expires', key: findEnd },
-  login: { label: 'Login', key: ({ spec }) => spec.deliverTo },
-} satisfies Record<string, { label: string; key: (credential: Credential) => string | undefined }>
+  name: { label: 'Account', key: ({ credential: { metadata } }) => `${metadata.namespace} ${metadata.name}` },
+  user: { label: 'User', key: ({ credential }) => credential.spec.user },
+  state: { label: 'State', key: (account) => describeState(account).label },
+  works: { label: 'Password', key: (account) => describeWorks(account).label },
+  age: { label: 'Age', key: ({ credential }) => findBirth(credential) },
+  by: { label: 'Minted by', key: ({ credential }) => findMinter(credential) },
+  ends: { label: 'Ends', key: findEnd },
+  login: { label: 'Login', key: ({ credential }) => credential.spec.deliverTo },
+} satisfies Record<string, { label: string; key: (account: Judged) => string | undefined }>
 
 export type ColumnName = keyof typeof COLUMNS
 
 export interface Row {
-  readonly credential: Credential
+  readonly account: Judged
   /** The searchable text, in lowercase. */
   readonly text: string
 }
 
-function toRow(credential: Credential): Row {
+export function toRow(account: Judged, ...more: readonly string[]): Row {
+  const { credential } = account
   const { metadata, spec } = credential
   const words = [
     `${metadata.namespace}/${metadata.name}`,
     spec.user,
-    describeState(credential).label,
-    describeWorks(credential).label,
+    describeState(account).label,
+    describeWorks(account).label,
     findMinter(credential),
     spec.person,
     findReason(credential),
     spec.deliverTo,
     spec.address,
+    ...more,
   ]
-  return { credential, text: words.join(' ').toLowerCase() }
+  return { account, text: words.join(' ').toLowerCase() }
 }
 
 const { compare } = new Intl.Collator('en', { numeric: true })
@@ -89,24 +88,27 @@ const { compare } = new Intl.Collator('en', { numeric: true })
  * searching.
  */
 export function sortRows(
-  credentials: readonly Credential[],
+  accounts: readonly Judged[],
   { sortBy, isDescending }: Pick<Selection, 'sortBy' | 'isDescending'>,
 ): readonly Row[] {
-  const keyed = credentials.map((credential) => ({ credential, key: COLUMNS[sortBy].key(credential) ?? '' }))
+  const keyed = accounts.map((account) => ({ account, key: COLUMNS[sortBy].key(account) ?? '' }))
   // The smallest age has the latest timestamp.
   const isReversed = sortBy === 'age' ? !isDescending : isDescending
   const filled = keyed.filter(({ key }) => key !== '')
   filled.sort((a, b) => (isReversed ? compare(b.key, a.key) : compare(a.key, b.key)))
-  return [...filled, ...keyed.filter(({ key }) => key === '')].map(({ credential }) => toRow(credential))
+  return [...filled, ...keyed.filter(({ key }) => key === '')].map(({ account }) => toRow(account))
 }
 
-export function selectRows(rows: readonly Row[], selection: Selection, now: number): readonly Credential[] {
-  const { search, filters, oldAfterDays } = selection
+/** Returns the accounts whose text contains every word of the search. */
+export function searchRows(rows: readonly Row[], search: string): readonly Judged[] {
   const words = search.toLowerCase().split(/\s+/)
-  const passes = (credential: Credential) =>
-    filters.length === 0 || filters.some((name) => FILTERS[name].test(credential, { oldAfterDays, now }))
-  return rows
-    .filter(({ text }) => words.every((word) => text.includes(word)))
-    .map(({ credential }) => credential)
-    .filter(passes)
+  return rows.filter(({ text }) => words.every((word) => text.includes(word))).map(({ account }) => account)
 }
+
+export const selectRows = (
+  rows: readonly Row[],
+  { search, filters, oldAfterDays }: Selection,
+): readonly Judged[] =>
+  searchRows(rows, search).filter(
+    (account) => filters.length === 0 || filters.some((name) => FILTERS[name].test(account, oldAfterDays)),
+  )

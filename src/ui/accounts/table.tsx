@@ -13,6 +13,7 @@ import { routeToLogin } from '../route.ts'
 import { describePerson } from '../teams/people.ts'
 import { roughly, secondsUntil } from '../time.ts'
 import type { FiltersProps } from './filters.tsx'
+import type { Judged } from './judged.ts'
 import { COLUMNS, type ColumnName } from './select.ts'
 import { describeState, describeWorks, findEnd, shortenUser } from './summary.ts'
 
@@ -20,7 +21,7 @@ interface TableProps extends FiltersProps {
   readonly showsNamespace: boolean
 }
 
-export function AccountTable({ credentials, showsNamespace, selection, onSelect }: TableProps) {
+export function AccountTable({ accounts, showsNamespace, selection, onSelect }: TableProps) {
   const { sortBy, isDescending } = selection
   const direction = isDescending ? 'descending' : 'ascending'
   const sort = (column: ColumnName) =>
@@ -32,24 +33,25 @@ export function AccountTable({ credentials, showsNamespace, selection, onSelect 
       </button>
     </th>
   ))
-  const toRow = (credential: Credential) => (
-    <AccountRow key={credential.metadata.uid} credential={credential} showsNamespace={showsNamespace} />
+  const toRow = (account: Judged) => (
+    <AccountRow key={account.credential.metadata.uid} account={account} showsNamespace={showsNamespace} />
   )
-  return <Sheet headings={headings} items={credentials} toRow={toRow} />
+  return <Sheet headings={headings} items={accounts} toRow={toRow} />
 }
 
 interface RowProps {
-  readonly credential: Credential
+  readonly account: Judged
   readonly showsNamespace: boolean
 }
 
-function AccountRow({ credential, showsNamespace }: RowProps) {
+function AccountRow({ account, showsNamespace }: RowProps) {
+  const { credential } = account
   const { user, person, deliverTo } = credential.spec
   const minter = visible(findMinter(credential) ?? '')
   return (
     <tr>
       <th scope="row">
-        <Name credential={credential} showsNamespace={showsNamespace} />
+        <Name account={account} showsNamespace={showsNamespace} />
       </th>
       <td data-label="User">
         {user ? (
@@ -61,17 +63,17 @@ function AccountRow({ credential, showsNamespace }: RowProps) {
         )}
       </td>
       <td data-label="State">
-        <Badge {...describeState(credential)} />
+        <Badge {...describeState(account)} />
       </td>
       <td data-label="Password">
-        <Mark {...describeWorks(credential)} />
+        <Mark {...describeWorks(account)} />
       </td>
       <td data-label="Age" class="nowrap">
         <Age credential={credential} />
       </td>
       <td data-label="Minted by">{minter ? <span title={minter}>{shortenUser(minter)}</span> : <None />}</td>
-      <td data-label="Expires" class="nowrap">
-        <When at={findEnd(credential)} />
+      <td data-label="Ends" class="nowrap">
+        <When at={findEnd(account)} />
         <EndDate at={credential.spec.notAfter} />
       </td>
       <td data-label="Login">
@@ -89,7 +91,7 @@ function AccountRow({ credential, showsNamespace }: RowProps) {
  * Shows an account's name. For a team member, it shows the person and the team, which are more useful than the generated
  * name.
  */
-function Name({ credential, showsNamespace }: RowProps) {
+function Name({ account: { credential }, showsNamespace }: RowProps) {
   const { namespace, name } = credential.metadata
   const { person, team } = credential.spec
   const to = { section: 'accounts', namespace, name } as const

@@ -1,22 +1,17 @@
 /** The read-only pages for Logins: the list, and the details of one with the progress of its rotation. */
 import type { Address } from '../../client/client.ts'
 import { fullName, type Login } from '../../k8s/crds/login.ts'
+import { type Judged, judge } from '../accounts/judged.ts'
 import { RotateCommand } from '../accounts/rotate-command.tsx'
 import { useWebUi } from '../context.ts'
-import { useLive } from '../live.ts'
+import { ifCurrent, useLive } from '../live.ts'
 import { Link } from '../parts/link.tsx'
 import { Badge, Card, Fact, Mark, None, When } from '../parts/marks.tsx'
 import { ReadState, Warnings } from '../parts/states.tsx'
 import { ObjectTitle } from '../parts/titles.tsx'
 import { OBJECT_PACE } from '../poll.ts'
 import { ResourceList } from './list.tsx'
-import {
-  describeReadiness,
-  describeSchedule,
-  describeUse,
-  findCondition,
-  findMainAccount,
-} from './resources.ts'
+import { describeLogin, describeSchedule, describeUse, findCondition, findMainAccount } from './resources.ts'
 import { listSteps } from './steps.ts'
 
 const AccountLink = ({ namespace, name }: Address) => (
@@ -30,6 +25,14 @@ export const LoginList = ({ namespace }: { readonly namespace: string }) => (
     section="logins"
     namespace={namespace}
     list={useWebUi().api.logins.list}
+    locateAccounts={(login) => findMainAccount(login).namespace}
+    describe={(login, accounts) => {
+      const { name } = findMainAccount(login)
+      return describeLogin(
+        login,
+        accounts.find(({ credential }) => credential.metadata.name === name),
+      )
+    }}
     columns={{
       Account: ({ status }) => (status?.active ? <AccountLink {...status.active} /> : <None />),
       'Last rotation': ({ status }) => <When at={status?.lastRotationTime} />,
@@ -48,21 +51,33 @@ export function LoginDetails({ namespace, name }: Address) {
       <ObjectTitle list="Logins" section="logins" namespace={namespace} name={name} />
       <ReadState live={live} what={`the Login ${name}`} />
       {login && <Warnings texts={listWarnings(login)} />}
-      {login && (
-        <div class="columns">
-          <Card title="Details">
-            <Facts key={fullName(findMainAccount(login))} login={login} />
-          </Card>
-          <Card title="Rotation">
-            <div class="view">
-              <Steps login={login} />
-              <p>
-                To rotate the password, run <RotateCommand login={fullName(login.metadata)} />.
-              </p>
-            </div>
-          </Card>
+      {login && <Cards key={fullName(findMainAccount(login))} login={login} />}
+    </div>
+  )
+}
+
+function Cards({ login }: { readonly login: Login }) {
+  const { api } = useWebUi()
+  // The Login has neither the AccountSet, nor a revocation that its controller has yet to notice.
+  const live = useLive(() => api.credentials.get(findMainAccount(login)), {
+    ...OBJECT_PACE,
+    endsOnDenial: true,
+  })
+  const current = ifCurrent(live)
+  const account = current && judge(current, { now: api.now() })
+  return (
+    <div class="columns">
+      <Card title="Details">
+        <Facts login={login} account={account} accountSet={live.value?.spec.accountSet} />
+      </Card>
+      <Card title="Rotation">
+        <div class="view">
+          <Steps login={login} account={account} />
+          <p>
+            To rotate the password, run <RotateCommand login={fullName(login.metadata)} />.
+          </p>
         </div>
-      )}
+      </Card>
     </div>
   )
 }
@@ -73,21 +88,19 @@ function listWarnings(login: Login): readonly string[] {
   return login.status?.conditions?.filter(isWarning).map(({ message }) => message) ?? []
 }
 
-function Facts({ login }: { readonly login: Login }) {
+interface CardProps {
+  readonly login: Login
+  /** The Login's main account, if it can be read. */
+  readonly account: Judged | undefined
+}
+
+function Facts({ login, account, accountSet }: CardProps & { readonly accountSet: string | undefined }) {
   const { metadata, spec, status } = login
   const { names, namespace = metadata.namespace } = spec.credentials
-  const { api } = useWebUi()
-  // The Login has neither the AccountSet, nor a revocation that its controller has yet to notice.
-  const account = useLive(() => api.credentials.get(findMainAccount(login)), {
-    ...OBJECT_PACE,
-    endsOnDenial: true,
-  })
-  const accountSet = account.value?.spec.accountSet
-  const current = account.staleSince ? undefined : account.value
   return (
     <dl>
       <Fact name="State">
-        <Mark {...describeReadiness(login)} />
+        <Mark {...describeLogin(login, account)} />
       </Fact>
       <Fact name="Secret">
         <code>{spec.secret?.name ?? metadata.name}</code>
@@ -96,7 +109,7 @@ function Facts({ login }: { readonly login: Login }) {
         {names.map((name) => (
           <p key={name}>
             <AccountLink namespace={namespace} name={name} />{' '}
-            {name === status?.active?.name && <Badge {...describeUse(login, current)} />}
+            {name === status?.active?.name && <Badge {...describeUse(login, account)} />}
             {status?.retiring?.some((each) => each.name === name) && (
               <Badge tone="waiting" label="Retiring" />
             )}
@@ -119,12 +132,16 @@ function Facts({ login }: { readonly login: Login }) {
   )
 }
 
-function Steps({ login }: { readonly login: Login }) {
+function Steps({ login, account }: CardProps) {
   const message =
     findCondition(login, 'Ready')?.message ??
     'Not reconciled yet. Check that the Login controller is installed.'
   const waitingFor = login.status?.waitingFor
-  const tones = { done: 'good', current: describeReadiness(login).tone, ahead: 'neutral' }
+  const tones = {
+    done: account?.verdict.reason === 'Applied' ? 'good' : 'neutral',
+    current: describeLogin(login, account).tone,
+    ahead: 'neutral',
+  }
   const steps = listSteps(login)
   if (steps.length === 0) {
     const isReady = findCondition(login, 'Ready')?.status === 'True'

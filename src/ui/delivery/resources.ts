@@ -1,7 +1,10 @@
 /** Words the state of Logins and AccountSets. */
-import type { Address, Credential } from '../../client/client.ts'
+import { findApplied } from '../../client/applied.ts'
+import type { Address } from '../../client/client.ts'
 import type { AccountSet } from '../../k8s/crds/account-set.ts'
 import { accountNames, type Login } from '../../k8s/crds/login.ts'
+import { isUnapplied, type Judged } from '../accounts/judged.ts'
+import { describeState, describeWorks } from '../accounts/summary.ts'
 import type { Labelled } from '../tone.ts'
 
 type Resource = AccountSet | Login
@@ -26,11 +29,36 @@ export function findMainAccount(login: Login): Address {
 }
 
 /** Describes the active account of a Login. `account` is undefined if it cannot be read. */
-export function describeUse(login: Login, account: Credential | undefined): Labelled {
-  const isRevoked = account
-    ? account.status.password.origin === 'Revoked'
-    : findCondition(login, 'Ready')?.reason === 'Revoked'
-  return isRevoked ? { tone: 'bad', label: 'Revoked' } : { tone: 'good', label: 'In use' }
+export function describeUse(login: Login, account: Judged | undefined): Labelled {
+  if (!account) {
+    const isRevoked = findCondition(login, 'Ready')?.reason === 'Revoked'
+    return isRevoked ? { tone: 'bad', label: 'Revoked' } : { tone: 'neutral', label: 'In use' }
+  }
+  const { credential, verdict } = account
+  if (verdict.reason === 'Applied') return { tone: 'good', label: 'In use' }
+  if (verdict.reason === 'NotReported') return { tone: 'neutral', label: 'In use' }
+  if (verdict.reason === 'SetElsewhere') return { tone: 'bad', label: 'Set elsewhere' }
+  if (verdict.reason === 'NotApplied') return describeWorks(account)
+  const describe = credential.status.password.origin === 'Revoked' ? describeState : describeWorks
+  return { ...describe(account), tone: 'bad' }
+}
+
+/** Describes a Login. It is green only if its active account is, because the status may be older than a revocation. */
+export function describeLogin(login: Login, account: Judged | undefined): Labelled {
+  const [readiness, use] = [describeReadiness(login), describeUse(login, account)]
+  if (readiness.tone !== 'good') return readiness
+  return use.label === 'In use' ? { ...readiness, tone: use.tone } : use
+}
+
+export const CHANGES_PENDING: Labelled = { tone: 'waiting', label: 'Changes pending' }
+
+/** Checks what the operator has reported against the accounts that the report covers. It is green only if they confirm it. */
+export function confirmReport(reported: Labelled, accounts: readonly Judged[]): Labelled {
+  if (reported.tone !== 'good') return reported
+  if (accounts.some(isUnapplied)) return CHANGES_PENDING
+  const isConfirmed =
+    accounts.length > 0 && !accounts.some(({ credential }) => findApplied(credential)?.status === 'False')
+  return isConfirmed ? reported : { ...reported, tone: 'neutral' }
 }
 
 export function describeSchedule({ spec }: Login): string {

@@ -1,30 +1,34 @@
 /** Shows what minting or revoking will replace, before the request is sent. */
 
 import { useRef, useState } from 'hono/jsx/dom'
-import type { Credential } from '../../client/client.ts'
-import { hasPassword, isPlaintext } from '../../client/password-state.ts'
+import { isPlaintext } from '../../client/password-state.ts'
+import type { Circumstances } from '../../client/verdict.ts'
 import { adviseOnPooler } from '../../core/pooler.ts'
 import { visible } from '../../core/text.ts'
 import { UNLISTED_REPLICAS } from '../../core/unchecked-replicas.ts'
+import { type Judged, judge } from '../accounts/judged.ts'
 import { RotateCommand } from '../accounts/rotate-command.tsx'
-import { belongsToLogin } from '../accounts/summary.ts'
+import { belongsToLogin, hasLivePassword } from '../accounts/summary.ts'
 import { useWebUi } from '../context.ts'
 import { describeLoss, titleBefore } from './messages.ts'
+import { judgeAsRevoked } from './progress.ts'
 import { checkReason, needsReason } from './reason.ts'
 import type { IssueRequest } from './request.ts'
 import { offerTtls } from './ttl.ts'
 
 interface ConfirmProps {
   readonly request: IssueRequest
+  readonly team: Circumstances['team']
   readonly isSent: boolean
   readonly onConfirm: (ttl: number | undefined, reason: string) => void
   readonly onCancel: () => void
 }
 
-export function Confirm({ request: { verb, shown }, isSent, onConfirm, onCancel }: ConfirmProps) {
+export function Confirm({ request: { verb, shown }, team, isSent, onConfirm, onCancel }: ConfirmProps) {
   const { api } = useWebUi()
   const [ttlOptions] = useState(() => offerTtls(shown.spec, api.now()))
   const [chosen, setChosen] = useState(0)
+  const account = judge(shown, { now: api.now(), team })
   const isMint = verb === 'mint'
   const reasonField = useRef<HTMLInputElement>(null)
   const [reasonProblem, setReasonProblem] = useState<string | undefined>(undefined)
@@ -44,7 +48,7 @@ export function Confirm({ request: { verb, shown }, isSent, onConfirm, onCancel 
       <h2 id="dialog-title" tabIndex={-1}>
         {titleBefore(verb, shown)}
       </h2>
-      <p class={hasPassword(shown) ? 'notice waiting' : 'notice'}>{describeLoss(verb, shown, api.now())}</p>
+      <p class={hasLivePassword(account) ? 'notice waiting' : 'notice'}>{describeLoss(verb, account)}</p>
       {isMint && (
         <label>
           TTL
@@ -79,7 +83,7 @@ export function Confirm({ request: { verb, shown }, isSent, onConfirm, onCancel 
       {isMint && isPlaintext(shown) && (
         <p>This account uses the plaintext format. The password will be stored in its Secret.</p>
       )}
-      {!isMint && <Consequences shown={shown} />}
+      {!isMint && <Consequences account={account} />}
       <div class="buttons">
         <button type="button" disabled={isSent} onClick={onCancel}>
           Cancel
@@ -93,10 +97,12 @@ export function Confirm({ request: { verb, shown }, isSent, onConfirm, onCancel 
 }
 
 /** What a revocation does besides invalidating the password, and what it leaves. */
-function Consequences({ shown }: { readonly shown: Credential }) {
-  const { deliverTo, accountSet } = shown.spec
-  const { keepsSessions, hasUnlistedReplicas, clientHost } = shown.status
-  const endsSessions = accountSet !== undefined && !keepsSessions
+function Consequences({ account }: { readonly account: Judged }) {
+  const { credential: shown, now } = account
+  const { deliverTo } = shown.spec
+  const { hasUnlistedReplicas, clientHost } = shown.status
+  const { reason } = judgeAsRevoked(shown, shown.status, now)
+  const endsSessions = reason === 'Revoked' || reason === 'UnlistedReplicas'
   return (
     <div class="view">
       {isPlaintext(shown) && (
@@ -108,7 +114,7 @@ function Consequences({ shown }: { readonly shown: Credential }) {
       <p>{endsSessions ? 'Open sessions will be terminated.' : 'Open sessions will not be terminated.'}</p>
       {hasUnlistedReplicas && <p class="notice bad">{UNLISTED_REPLICAS}.</p>}
       {clientHost && <p>{adviseOnPooler(clientHost)}.</p>}
-      {belongsToLogin(shown) && hasPassword(shown) && (
+      {belongsToLogin(shown) && hasLivePassword(account) && (
         <p class="notice bad">
           This password is managed by {deliverTo ? `the Login ${visible(deliverTo)}` : 'a Login'}. If the
           application is using it, it will be locked out until you run{' '}

@@ -3,6 +3,7 @@
 import { flushSync, useEffect, useLayoutEffect, useRef, useState } from 'hono/jsx/dom'
 import { reasonOf } from '../../client/applied.ts'
 import type { Answer, Credential, Failure, Issued } from '../../client/client.ts'
+import type { Circumstances } from '../../client/verdict.ts'
 import { useWebUi } from '../context.ts'
 import { explainWrite } from '../failures.ts'
 import { SignInButton } from '../parts/states.tsx'
@@ -18,6 +19,7 @@ import { SlotsInUse } from './slots.tsx'
 interface DialogProps {
   readonly request: IssueRequest
   readonly live: Live<Credential>
+  readonly team: Circumstances['team']
   readonly onAnswer: () => void
   readonly onClose: () => void
 }
@@ -25,7 +27,7 @@ interface DialogProps {
 /** The progress of the dialog. `unclaimed` means that it holds a password that was neither shown nor copied. */
 type Stage = 'asking' | 'sending' | 'unclaimed' | 'finished'
 
-export function IssueDialog({ request, live, onAnswer, onClose }: DialogProps) {
+export function IssueDialog({ request, live, team, onAnswer, onClose }: DialogProps) {
   const { api } = useWebUi()
   const dialog = useRef<HTMLDialogElement>(null)
   // Not state, because a second click can come before the next render.
@@ -70,7 +72,9 @@ export function IssueDialog({ request, live, onAnswer, onClose }: DialogProps) {
   /** Reopens the dialog if necessary, because Chromium does not let a page cancel a second Escape. */
   const handleClose = () => (wouldLoseAnswer() ? dialog.current?.showModal() : onClose())
 
-  const progress = answer?.ok && describeProgress({ ...request, issued: answer.value.status }, live)
+  const progress =
+    answer?.ok &&
+    describeProgress({ ...request, issued: answer.value.status }, live, { now: api.now(), team })
   const sparesSlots = hasPersonsName(shown) && shown.spec.slot === undefined
 
   return (
@@ -82,7 +86,7 @@ export function IssueDialog({ request, live, onAnswer, onClose }: DialogProps) {
       onClickCapture={ignoreDoubleClick}
     >
       {answer === undefined && (
-        <Confirm request={request} isSent={isSent} onConfirm={send} onCancel={close} />
+        <Confirm request={request} team={team} isSent={isSent} onConfirm={send} onCancel={close} />
       )}
       {answer?.ok === false && <Rejected verb={verb} failure={answer.failure} onClose={close} />}
       {answer?.ok && progress && (

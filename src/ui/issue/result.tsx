@@ -39,7 +39,7 @@ export function Result({
   onClose,
   children,
 }: ResultProps) {
-  const { password, expiresAt } = status
+  const { password } = status
   return (
     <div class="view">
       <h2 id="dialog-title" tabIndex={-1}>
@@ -59,7 +59,7 @@ export function Result({
           <Mark {...progress} />
           <p class="muted">{staleSince ? describeStale(staleSince) : visible(progress.detail ?? '')}</p>
         </div>
-        {expiresAt && <TimeLeft expiresAt={expiresAt} />}
+        {progress.expiresAt && <TimeLeft expiresAt={progress.expiresAt} />}
       </div>
       <div class="buttons">
         <button type="button" onClick={onClose}>

@@ -3,9 +3,9 @@
  * who revokes under the team's name gets that warning from the mint service.
  */
 import type { Credential } from '../../client/client.ts'
-import { mayHaveAccess } from '../../client/password-state.ts'
 import { describeSlotsInUse } from '../../core/slots-in-use.ts'
 import { capitalize, shellWord, visible } from '../../core/text.ts'
+import { judgeAll } from '../accounts/judged.ts'
 import { useWebUi } from '../context.ts'
 import { useLive } from '../live.ts'
 import { Warnings } from '../parts/states.tsx'
@@ -17,7 +17,10 @@ export function SlotsInUse({ member }: { readonly member: Credential }) {
   const { namespace } = member.metadata
   const { person = '' } = member.spec
   const live = useLive(() => api.credentials.list(namespace), { ...LIST_PACE, endsOnDenial: true })
-  const count = findSlots(live.value ?? [], member).filter(mayHaveAccess).length
+  const slots = findSlots(judgeAll(live.value ?? [], api.now()), member)
+  const count = slots.filter(
+    ({ verdict }) => verdict.password === 'Works' || verdict.password === 'MayWork',
+  ).length
   const unknown = `any parallel passwords of ${person} were not revoked${live.failure ? ', and they cannot be listed' : ''}`
   const known = count > 0 ? [describeSlotsInUse('this member’s', count, shellWord(person))] : []
   return (

@@ -15,23 +15,30 @@ export const isWholeTeam = (credential: Credential): boolean =>
 export const hasPersonsName = (credential: Credential): boolean =>
   credential.spec.team !== undefined && !hasTeamsName(credential)
 
+interface Listed {
+  readonly credential: Credential
+}
+
 const { compare } = new Intl.Collator('en', { numeric: true })
 
-/** The accounts of a team's members, sorted by person and slot. `listed` holds the Credentials in the namespace of the team. */
-export const findPeople = (listed: readonly Credential[], team: string): readonly Credential[] =>
+/** The accounts of a team's members, sorted by person and slot. `listed` holds the accounts in the namespace of the team. */
+export const findPeople = <T extends Listed>(listed: readonly T[], team: string): readonly T[] =>
   listed
-    .filter((credential) => credential.spec.team === team && hasPersonsName(credential))
+    .filter(({ credential }) => credential.spec.team === team && hasPersonsName(credential))
     .sort(
-      (a, b) => compare(a.spec.person ?? '', b.spec.person ?? '') || (a.spec.slot ?? 0) - (b.spec.slot ?? 0),
+      ({ credential: { spec: a } }, { credential: { spec: b } }) =>
+        compare(a.person ?? '', b.person ?? '') || (a.slot ?? 0) - (b.slot ?? 0),
     )
 
 /** The slots that the person of this account has in its team. */
-export const findSlots = (listed: readonly Credential[], { spec: { team, person } }: Credential) =>
-  listed.filter(({ spec }) => spec.slot !== undefined && spec.team === team && spec.person === person)
+export const findSlots = <T extends Listed>(listed: readonly T[], { spec: { team, person } }: Credential) =>
+  listed.filter(
+    ({ credential: { spec } }) => spec.slot !== undefined && spec.team === team && spec.person === person,
+  )
 
 /** Counts the people who have these accounts. A person counts once, however many slots they have. */
-export const countPeople = (accounts: readonly Credential[]): number =>
-  new Set(accounts.map(({ spec }) => spec.person)).size
+export const countPeople = (accounts: readonly Listed[]): number =>
+  new Set(accounts.map(({ credential }) => credential.spec.person)).size
 
 /** Names the person, and adds the slot to tell their accounts apart. */
 export const describePerson = ({ metadata, spec: { person = metadata.name, slot } }: Credential): string =>

@@ -22,6 +22,7 @@ test.each([
 })
 
 test.each([
+  ['2026-03-02T23:59:58Z', 'in 36 hours'],
   ['2026-03-01T19:59:58Z', 'in 8 hours'],
   ['2026-03-01T12:00:01Z', 'in 1 second'],
   ['2026-03-01T12:00:00Z', 'just now'],
@@ -36,6 +37,8 @@ test.each([
   [0.4, '0:00:00'],
   [3598.9, '0:59:58'],
   [86_399, '23:59:59'],
+  [36 * 3600 - 2, '36 hours'],
+  [3 * 86_400 - 2, '3 days'],
   [7 * 86_400 - 2, '7 days'],
 ])('%d seconds are counted down as %s', (seconds, text) => {
   expect(countdown(seconds)).toBe(text)

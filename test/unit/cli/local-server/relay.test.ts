@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
 import { createRelay } from '../../../../src/cli/local-server/relay.ts'
 import type { Fetch } from '../../../../src/core/deps.ts'
-import { DELIVERY_API } from '../../../../src/core/web-ui.ts'
+import { BLOCK_SELECTOR, DELIVERY_API } from '../../../../src/core/web-ui.ts'
 import type { ReadBody } from '../../../../src/handlers/context.ts'
 import { KUBE_ORIGIN } from '../../../../src/k8s/send.ts'
 import { createApi } from '../../../../src/ui/api.ts'
@@ -12,6 +12,8 @@ const ORIGIN = 'http://127.0.0.1:4000'
 const API = `/apis/${GROUP}/v1alpha1`
 const ACCOUNT = `${API}/namespaces/db/credentials/orders.web`
 const LOGINS = `/apis/${DELIVERY_API}/namespaces/db/logins`
+const CONFIG_MAPS = '/api/v1/namespaces/db/configmaps'
+const BLOCKS = `${CONFIG_MAPS}?labelSelector=${BLOCK_SELECTOR}`
 
 function openRelay(answer: Fetch = async () => Response.json({})) {
   const passed: Request[] = []
@@ -42,10 +44,11 @@ test('forwards every request that the web UI makes', async () => {
     await reader.list('db')
     await reader.get({ namespace: 'db', name: 'orders.web' })
   }
+  await page.listBlocks('db')
   await page.dryRun('revoke', credential().metadata)
   await page.mint(credential(), 900)
   await page.revoke(credential())
-  expect(passed).toHaveLength(12)
+  expect(passed).toHaveLength(13)
   expect(passed.at(-3)?.url).toContain('/revoke?dryRun=All')
   const [mint, revoke] = passed.slice(-2)
   expect(revoke?.url).toContain(`${KUBE_ORIGIN}${ACCOUNT}/revoke`)
@@ -73,6 +76,15 @@ test.each([
   ['GET', `${ACCOUNT}%2F..%2F..%2Fsecrets`],
   ['GET', `${ACCOUNT}/../../../../../../../api/v1/secrets`],
   ['GET', `${LOGINS}/cart/status`],
+  ['GET', CONFIG_MAPS],
+  ['GET', `${CONFIG_MAPS}?labelSelector=app`],
+  ['GET', `${CONFIG_MAPS}?labelSelector=&labelSelector=${BLOCK_SELECTOR}`],
+  ['GET', `${BLOCKS}&watch=true`],
+  ['GET', BLOCKS.replace('configmaps', 'configmaps/settings')],
+  ['GET', BLOCKS.replace('configmaps', 'secrets')],
+  ['GET', `${LOGINS}?labelSelector=${BLOCK_SELECTOR}`],
+  ['POST', BLOCKS],
+  ['DELETE', BLOCKS],
   ['POST', ACCOUNT],
   ['POST', `${ACCOUNT}/mint/more`],
   ['POST', `${API}/namespaces/db/helmreleases/orders/sync`],
@@ -148,5 +160,6 @@ test('with --server, sends Credentials to the mint service, and Logins only to a
   }
   expect(await ask(named('cluster'), ACCOUNT)).toBe('mint service')
   expect(await ask(named('cluster'), LOGINS)).toBe('cluster')
+  expect(await ask(named('cluster'), BLOCKS)).toBe('cluster')
   expect(await ask(undefined, LOGINS)).toBe(403)
 })

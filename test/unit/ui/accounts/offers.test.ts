@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
 import { chooseOffers, type Offers } from '../../../../src/ui/accounts/offers.ts'
-import { credential, MINTED, NOW, OWN, type Parts, PERSON, REVOKED } from '../credential.ts'
+import { judged, LOCKED, LOCKED_AT, MINTED, OWN, type Parts, PERSON, REVOKED } from '../credential.ts'
 
 const mintBy = (by: string) => ({ operation: 'Mint', at: MINTED.at, by })
 const BY_CONTROLLER = mintBy('system:serviceaccount:apps:mintonce-logins')
@@ -41,6 +41,13 @@ test.each<[string, Parts, Offers]>([
   ['an account before its end date', { spec: { notAfter: FUTURE } }, { mint: 'Mint…', revoke: 'Revoke…' }],
   ['an account at its end date', { spec: { notAfter: PAST } }, { revoke: 'Revoke…' }],
   ['a team after its end date', { ...OWN, spec: { ...OWN.spec, notAfter: PAST } }, {}],
+  ['an account that a deleted AccountSet has locked', LOCKED, { revoke: 'Revoke…' }],
+  ['a locked team, before the first mint', { ...OWN, status: { lockedAt: LOCKED_AT } }, {}],
+  [
+    'a locked account whose AccountSet is back',
+    { ...LOCKED, applied: ['True', 'Applied'] },
+    { mint: 'Mint…', revoke: 'Revoke…' },
+  ],
 ])('offers the expected buttons for %s', (_, parts, offers) => {
-  expect(chooseOffers(credential(parts), NOW)).toEqual(offers)
+  expect(chooseOffers(judged(parts))).toEqual(offers)
 })

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
 import { NO_SELECTION, type Selection, selectRows, sortRows } from '../../../../src/ui/accounts/select.ts'
-import { credential, MINTED, NOW, type Parts, REVOKED } from '../credential.ts'
+import { EXPIRING, judged, LOCKED, MINTED, type Parts, REVOKED } from '../credential.ts'
 
 const PARTS: Readonly<Record<string, Parts>> = {
   db10: { password: { ...MINTED, overdue: true, expiresAt: '2026-03-01T00:00:00Z' } },
@@ -19,13 +19,13 @@ const PARTS: Readonly<Record<string, Parts>> = {
   },
 }
 const ACCOUNTS = Object.entries(PARTS).map(([name, parts]) =>
-  credential({ ...parts, metadata: { name, ...parts.metadata } }),
+  judged({ ...parts, metadata: { name, ...parts.metadata } }),
 )
 
 function select(chosen: Partial<Selection>): string {
   const selection = { ...NO_SELECTION, ...chosen }
-  const selected = selectRows(sortRows(ACCOUNTS, selection), selection, NOW)
-  return selected.map(({ metadata }) => metadata.name).join(' ')
+  const selected = selectRows(sortRows(ACCOUNTS, selection), selection)
+  return selected.map(({ credential }) => credential.metadata.name).join(' ')
 }
 
 test.each([
@@ -75,4 +75,15 @@ test('a password of unknown age counts as old, and an account without a password
 
 test('an account must match both the search and the filters', () => {
   expect(select({ filters: ['overdue', 'plaintext'], search: 'jane' })).toBe('db10')
+})
+
+test.each<[string, Parts]>([
+  ['a password that has just expired', { ...EXPIRING, applied: ['False', 'Pending'] }],
+  [
+    'a user that a deleted AccountSet has locked',
+    { ...LOCKED, password: { ...MINTED, at: '2020-01-01T00:00:00Z', overdue: true } },
+  ],
+])('no filter counts %s', (_, parts) => {
+  const selection: Selection = { ...NO_SELECTION, filters: ['overdue', 'notApplied', 'old'] }
+  expect(selectRows(sortRows([judged(parts)], selection), selection)).toEqual([])
 })

@@ -1,9 +1,15 @@
 import { expect, test } from 'vitest'
 import type { REASONS } from '../../../../src/controllers/logins/status.ts'
 import type { Login, LoginCondition, LoginStatus } from '../../../../src/k8s/crds/login.ts'
-import { describeReadiness, describeSchedule, describeUse } from '../../../../src/ui/delivery/resources.ts'
+import {
+  confirmReport,
+  describeLogin,
+  describeReadiness,
+  describeSchedule,
+  describeUse,
+} from '../../../../src/ui/delivery/resources.ts'
 import { listSteps } from '../../../../src/ui/delivery/steps.ts'
-import { credential, MINTED, REVOKED } from '../credential.ts'
+import { EXPIRING, judged, LOCKED, MINTED, type Parts, REVOKED } from '../credential.ts'
 
 type Reason = keyof typeof REASONS
 
@@ -67,11 +73,35 @@ test.each<[Reason, Partial<LoginStatus>]>([
 
 test('a revoked account is not shown as in use, even before the Login reports that', () => {
   const uses = [
-    describeUse(login('Delivered'), credential({ password: MINTED })),
-    describeUse(login('Delivered'), credential({ password: REVOKED })),
+    describeUse(login('Delivered'), judged({ password: MINTED })),
+    describeUse(login('Delivered'), judged({ password: REVOKED })),
     describeUse(login('Revoked'), undefined),
   ]
   expect(uses.map(({ label }) => label)).toEqual(['In use', 'Revoked', 'Revoked'])
+})
+
+const WORKING: Parts = { password: MINTED, applied: ['True', 'Applied'] }
+const UNAPPLIED: Parts = { password: REVOKED, applied: ['False', 'Pending'] }
+
+test.each<[string, string, Parts | undefined]>([
+  ['Delivered', 'good', WORKING],
+  ['Delivered', 'neutral', { password: MINTED }],
+  ['Delivered', 'neutral', undefined],
+  ['May work', 'waiting', { ...UNAPPLIED, password: MINTED }],
+  ['Revoked', 'bad', UNAPPLIED],
+  ['Locked', 'bad', LOCKED],
+  ['No password', 'bad', {}],
+])('a Login that reports a delivery is shown as "%s" (%s) with the account %j', (label, tone, parts) => {
+  expect(describeLogin(login('Delivered'), parts && judged(parts))).toEqual({ label, tone })
+})
+
+test.each<[string, string, readonly Parts[]]>([
+  ['Applied', 'good', [WORKING, {}]],
+  ['Changes pending', 'waiting', [WORKING, UNAPPLIED]],
+  ['Applied', 'neutral', [{ ...EXPIRING, applied: ['False', 'Pending'] }]],
+  ['Applied', 'neutral', []],
+])('the report "Applied" is shown as "%s" (%s) with the accounts %j', (label, tone, accounts) => {
+  expect(confirmReport({ tone: 'good', label: 'Applied' }, accounts.map(judged))).toEqual({ label, tone })
 })
 
 test('a schedule is shown with its time zone', () => {

@@ -1,11 +1,12 @@
 import { expect, test } from 'vitest'
+import { judge } from '../../../../src/ui/accounts/judged.ts'
 import { describeLoss, titleAfter, titleBefore } from '../../../../src/ui/issue/messages.ts'
-import { credential, MINTED, NOW, OWN, PERSON, REVOKED } from '../credential.ts'
+import { credential, judged, LOCKED, MINTED, NOW, OWN, PERSON, REVOKED } from '../credential.ts'
 
 function wordsOfRevoke(shown: ReturnType<typeof credential>): readonly string[] {
   return [
     titleBefore('revoke', shown),
-    describeLoss('revoke', shown, NOW),
+    describeLoss('revoke', judge(shown, { now: NOW })),
     titleAfter('revoke', shown, 'applied'),
   ]
 }
@@ -29,7 +30,7 @@ test("revoking a member's account does not describe it as the caller's", () => {
   ])
 })
 
-test.each(['waiting', 'partial', 'unconfirmed', 'ineffective', 'superseded'] as const)(
+test.each(['waiting', 'partial', 'plaintext', 'unconfirmed', 'ineffective', 'superseded'] as const)(
   'the heading does not say "Revoked" while the revocation is %s',
   (stage) => {
     expect(titleAfter('revoke', credential(), stage)).not.toContain('Revoked')
@@ -42,6 +43,10 @@ test.each([
   ['bcrypt', 'Unknown', 'may still work'],
   ['plaintext', 'True', 'Secret is still valid'],
 ] as const)('a revoked %s account whose condition is %s: %s', (format, status, says) => {
-  const shown = credential({ spec: { format }, password: REVOKED, applied: [status, 'Any'] })
-  expect(describeLoss('revoke', shown, NOW)).toContain(says)
+  const shown = judged({ spec: { format }, password: REVOKED, applied: [status, 'Any'] })
+  expect(describeLoss('revoke', shown)).toContain(says)
+})
+
+test('a user that a deleted AccountSet has locked has no password to lose', () => {
+  expect(describeLoss('revoke', judged(LOCKED))).toBe('User web has no known valid password.')
 })

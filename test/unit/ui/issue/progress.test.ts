@@ -1,17 +1,17 @@
 import { expect, test } from 'vitest'
 import type { Credential, Failure } from '../../../../src/client/client.ts'
-import { describeWorks } from '../../../../src/ui/accounts/summary.ts'
 import { describeProgress } from '../../../../src/ui/issue/progress.ts'
-import { credential, EXPIRED, MINTED, type Parts } from '../credential.ts'
+import { credential, EXPIRED, IN_SET, LOCKED, MINTED, NOW, type Parts } from '../credential.ts'
 
 const WORKS = ['True', 'Applied'] as const
-const shown = credential({ password: MINTED, applied: WORKS })
+const shown = credential({ spec: IN_SET, password: MINTED, applied: WORKS })
 const OURS = { ...MINTED, id: 'second', at: '2026-03-01T12:00:00Z' }
 const revoke = { verb: 'revoke', shown, issued: { username: 'web', id: OURS.id, issuedAt: OURS.at } } as const
 const mint = { verb: 'mint', shown, issued: { ...revoke.issued, password: 'new' } } as const
 const progressOf = (change: Parameters<typeof describeProgress>[0], value: Credential | undefined) =>
-  describeProgress(change, { value })
-const later = (parts: Parts) => credential({ metadata: { resourceVersion: '2' }, password: OURS, ...parts })
+  describeProgress(change, { value }, { now: NOW })
+const later = (parts: Parts) =>
+  credential({ metadata: { resourceVersion: '2' }, spec: IN_SET, password: OURS, ...parts })
 
 test('the status indicator does not turn green for the old password', () => {
   expect(progressOf(mint, shown)).toMatchObject({ tone: 'waiting', label: 'Waiting for the database' })
@@ -57,7 +57,6 @@ test('a revocation beside an unlisted replica is not shown as a success', () => 
     tone: 'waiting',
     label: 'Revoked on the primary, but sessions may survive on a replica',
   })
-  expect(describeWorks(current)).toEqual({ tone: 'waiting', label: 'Sessions may survive' })
 })
 
 test('an account that can no longer be read is not awaited', () => {
@@ -113,6 +112,45 @@ test('a slot that the next job has taken counts as revoked, and any other accoun
 test('the deletion of a removed account confirms its revocation', () => {
   const failure = { kind: 'status', code: 404 } as Failure
   const removed = { ...revoke, issued: { ...revoke.issued, isRemoved: true } } as const
-  expect(describeProgress(removed, { failure }).stage).toBe('applied')
-  expect(describeProgress(revoke, { failure }).stage).toBe('unconfirmed')
+  expect(describeProgress(removed, { failure }, { now: NOW }).stage).toBe('applied')
+  expect(describeProgress(revoke, { failure }, { now: NOW }).stage).toBe('unconfirmed')
+})
+
+const [TTL_END, END_DATE] = ['2026-03-01T20:00:00Z', '2026-03-01T13:00:00Z']
+const RUNNING = { ...OURS, expiresAt: TTL_END }
+
+test.each<[string, string | undefined, Credential | undefined]>([
+  ['before the first read', TTL_END, shown],
+  ['while it is being applied', TTL_END, later({ password: RUNNING, applied: ['False', 'Pending'] })],
+  ['while it works', TTL_END, later({ password: RUNNING, applied: WORKS })],
+  [
+    'after an earlier end date is set',
+    END_DATE,
+    later({ password: { ...OURS, expiresAt: END_DATE }, applied: WORKS }),
+  ],
+  ['after a revocation', undefined, later({ password: { ...REVOKED, id: 'third' }, applied: WORKS })],
+  ['after another mint', undefined, later({ password: { ...RUNNING, id: 'third' }, applied: WORKS })],
+  ['after a lock by deletion', undefined, later({ ...LOCKED, password: RUNNING })],
+  [
+    'while the user stays locked',
+    undefined,
+    later({ password: RUNNING, applied: ['False', 'Pending'], status: { staysLocked: true } }),
+  ],
+  ['after the account is gone', undefined, undefined],
+])('%s, a new password counts down to %s', (_, expiresAt, current) => {
+  const change = { ...mint, issued: { ...mint.issued, expiresAt: TTL_END } }
+  expect(progressOf(change, current).expiresAt).toBe(expiresAt)
+})
+
+test.each<[string, string, Parts]>([
+  ['outside an AccountSet', 'partial', { spec: {} }],
+  ['of a plaintext account', 'plaintext', { spec: { format: 'plaintext' } }],
+  ['that is unfinished', 'partial', { applied: ['False', 'Failed'], status: { staysLocked: true } }],
+  [
+    'of a user that a deleted AccountSet has locked',
+    'applied',
+    { ...LOCKED, password: REVOKED, applied: ['False', 'AccountSetMissing'] },
+  ],
+])('a revocation %s has the stage "%s"', (_, stage, parts) => {
+  expect(progressOf(revoke, later({ password: REVOKED, applied: WORKS, ...parts })).stage).toBe(stage)
 })
