@@ -9,6 +9,7 @@ import { join } from 'node:path'
 import pg from 'pg'
 import type { Browser } from 'playwright-core'
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest'
+import { nameBlock, toBlockConfigMap } from '../../src/credentials/team/block.ts'
 import { launchChromium } from '../support/browser/chromium.ts'
 import { listedNames, PATIENCE_MS, startVisit, type Visit } from '../support/browser/visit.ts'
 import {
@@ -215,6 +216,42 @@ describe('mintonce ui', () => {
     await dialog.getByRole('heading', { name: 'Revoked the password for orders.report' }).waitFor()
     expect(await logsIn()).toBe(false)
     expect(await dialog.textContent()).not.toContain('still work')
+  })
+
+  test('shows that a member is blocked, and that their access has ended once the AccountSet is deleted', async () => {
+    const team = { namespace: 'leavers', name: 'orders.leavers' }
+    await place.createNamespace('leavers', postgres.endpoint)
+    await place.createSet('leavers', 'orders', [{ name: 'stays', role: 'app' }])
+    const teams = [{ name: 'leavers', access: 'read', maxTTL: '8h' }]
+    const kubectl = (...args: string[]) => place.plane.kubectl([...args, '-n', 'leavers'])
+    const patch = JSON.stringify({ spec: { teams } })
+    expect(await kubectl('patch', 'accountset/orders', '--type=merge', '-p', patch)).toMatchObject({
+      code: 0,
+    })
+    await eventually('the team exists', async () => (await place.mintonce.get(team)).ok)
+
+    const { page, button, sees, copy } = await startVisit(browser)
+    await page.goto(`${address.href}?namespace=leavers&account=${team.name}`)
+    await button('Mint my password…').click()
+    await button('Mint').click()
+    const uri = await copy('URI')
+    await sees('The password works')
+    await button('Done').click()
+
+    await place.plane.apply([toBlockConfigMap('leavers', { person: 'admin' })])
+    await sees('1 of 1 person has access. 1 is blocked from minting.')
+    await page.getByRole('row', { name: 'admin Blocked' }).getByRole('link').click()
+    await sees(`kubectl delete configmap ${nameBlock('admin')} -n leavers`)
+    expect(await kubectl('delete', 'configmap', nameBlock('admin'))).toMatchObject({ code: 0 })
+    await page.getByText('is blocked').waitFor({ state: 'detached' })
+
+    await place.admin.remove(`${setsIn('leavers')}/orders`)
+    await page.locator('.mark', { hasText: 'Locked' }).waitFor()
+    await expect(logIn(uri)).rejects.toThrow(new URL(uri).username)
+    await page.getByRole('link', { name: team.name, exact: true }).click()
+    await sees('0 of 1 person has access')
+    await sees('Access to this team ended when its AccountSet was deleted')
+    expect(await page.locator('.good').or(button('Mint my password…')).count()).toBe(0)
   })
 
   test("passes a single-use URL on the browser's command line", async () => {

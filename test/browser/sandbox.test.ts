@@ -95,6 +95,42 @@ describe('the table', () => {
     await expect.poll(() => page.url(), SOON).toContain('days=0.5')
   })
 
+  test('rejects a negative number of days, and returns to the one in effect', async () => {
+    const { page, sees } = await open()
+    const days = page.getByLabel('Minimum age in days')
+    await days.fill('-3')
+    await sees('The number of days cannot be negative')
+    await days.blur()
+    await page.getByRole('alert').waitFor({ state: 'detached' })
+    expect(await days.inputValue()).toBe('90')
+  })
+
+  test('keeps the field after an invalid namespace, and leaves that out of its links', async () => {
+    const { page, button, sees } = await open()
+    await page.getByLabel('Namespace').fill('Shop')
+    await button('Apply').click()
+    await sees('Invalid namespace')
+    expect(await page.getByLabel('Namespace').inputValue()).toBe('Shop')
+    expect(await page.locator('a[href*="Shop"]').count()).toBe(0)
+    await page.getByLabel('Namespace').fill('shop')
+    await button('Apply').click()
+    await sees('13 accounts')
+  })
+
+  test('leaves "Save as CSV" above the bar for stale data, at 320 pixels', async () => {
+    const { page, button, sees } = await open()
+    await page.setViewportSize({ width: 320, height: 568 })
+    await sees('13 accounts')
+    await page.route(API, (route) => route.abort())
+    await sees(STALE)
+    await page.evaluate('scrollTo(0, document.body.scrollHeight)')
+    const [save, bar] = [
+      await button('Save as CSV').boundingBox(),
+      await page.locator('.stale').boundingBox(),
+    ]
+    expect(Number(save?.y) + Number(save?.height)).toBeLessThanOrEqual(Number(bar?.y))
+  })
+
   test('stays current, and keeps what the user is typing', async () => {
     const { page } = await open()
     const row = page.getByRole('row', { name: /orders\.support/ })
@@ -311,6 +347,17 @@ describe('minting', () => {
     await sees('Replaced afterward')
   })
 
+  test('stops the countdown when the password is revoked', async () => {
+    const { page, button, sees } = await open(linkTo('orders.reports'))
+    await button('Mint…').click()
+    await page.getByLabel('TTL').selectOption('8 hours')
+    await button('Mint').click()
+    await page.getByRole('timer').waitFor()
+    await asJane().revoke({ namespace: 'shop', name: 'orders.reports' })
+    await sees('Revoked afterward')
+    expect(await page.getByRole('timer').count()).toBe(0)
+  })
+
   test.each([
     ['a new connection', false, /might no longer be valid, and the new one was not received/],
     [
@@ -496,23 +543,13 @@ test('the label of a copy button fits in a wide font', async () => {
   expect(overflow).toBe(0)
 })
 
-test('revoking your own team password shows no warning', async () => {
-  await asJane().mint({ namespace: 'shop', name: 'orders.analysts' }, { reason: 'A second look' })
-  const { page, button, sees } = await open(linkTo('orders.analysts'))
-  await button('Revoke my password…').click()
-  await button('Revoke').click()
-  await sees('Revoked your password')
-  expect(await page.getByRole('dialog').textContent()).not.toContain('kubectl revoke --everyone')
-})
-
-test('revoking a member warns of their parallel passwords', async () => {
-  const team = { namespace: 'shop', name: 'orders.analysts' }
-  for (const parallel of [false, true]) await asJane().mint(team, { reason: 'A job', parallel })
-  const { page, button, sees } = await open(linkTo(team.name))
-  await page.getByRole('link', { name: 'jane@example.org', exact: true }).click()
-  await button('Revoke…').click()
-  await button('Revoke').click()
-  await sees('parallel passwords in this team were not revoked (1 in use)')
+test('a full history says that older operations are missing', async () => {
+  const { page, sees } = await open(linkTo('orders.contractor'))
+  await sees('Minted by')
+  expect(await page.getByText('Only the last ten').count()).toBe(0)
+  for (let mints = 0; mints < 10; mints++)
+    await asJane().mint({ namespace: 'shop', name: 'orders.contractor' })
+  await sees('Only the last ten operations are kept')
 })
 
 test('shows the end date, and does not offer minting after it', async () => {

@@ -41,13 +41,13 @@ const LABELS: Readonly<Record<VerdictReason, Labelled>> = {
   NotReported: { tone: 'neutral', label: 'Not reported' },
   RevocationNotApplied: MAY_STILL_WORK,
   RevocationNotReported: calm(MAY_STILL_WORK),
+  RevocationUnfinished: MAY_STILL_WORK,
   UncheckedReplica: MAY_STILL_WORK,
   ChangedOutside: MAY_STILL_WORK,
   PlaintextInSecret: { tone: 'waiting', label: 'In the Secret' },
   Stale: MAY_STILL_WORK,
   Expiring: calm(MAY_STILL_WORK),
   Overdue: MAY_STILL_WORK,
-  RevocationUnfinished: SESSIONS_MAY_SURVIVE,
   SessionsKept: SESSIONS_MAY_SURVIVE,
   UnlistedReplicas: SESSIONS_MAY_SURVIVE,
   SessionsNotManaged: calm(SESSIONS_MAY_SURVIVE),
@@ -62,7 +62,9 @@ export function describeWorks(account: Judged): Labelled {
   if (isAbandoned(account)) return LOCKED
   const isCertain = verdict.password === 'Works' || verdict.password === 'Ended'
   if (!isCertain && hasFailed(credential)) return { tone: 'bad', label: 'Not applied' }
-  return isWholeTeam(credential) ? { tone: 'neutral', label: 'Per person' } : LABELS[verdict.reason]
+  if (isWholeTeam(credential)) return { tone: 'neutral', label: 'Per person' }
+  const isRetired = verdict.password === 'Ended' && credential.status.history[0]?.isRetirement
+  return isRetired ? calm(LABELS[verdict.reason]) : LABELS[verdict.reason]
 }
 
 function hasFailed(credential: Credential): boolean {

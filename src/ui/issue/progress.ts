@@ -85,7 +85,7 @@ export function describeProgress(
 }
 
 function describeNewRead({ verb, issued }: Change, account: Judged): Progress {
-  const { credential: current, verdict } = account
+  const { credential: current } = account
   const { by, origin } = current.status.password
   if (verb === 'mint' && hasExpired(current)) return EXPIRED
   if (isSuperseded(issued, current)) {
@@ -100,8 +100,6 @@ function describeNewRead({ verb, issued }: Change, account: Judged): Progress {
   if (condition === 'applied') return { ...describeApplied(verb, account), detail }
   if (condition === 'unreported')
     return { ...unconfirmed('Stored, but the engine does not report its status'), detail }
-  if (verb === 'revoke' && verdict.reason === 'RevocationUnfinished')
-    return { ...partial('The user is locked, but sessions may remain'), detail }
   if (findBlocker({ status: issued }) || lacksAccountSet(applied)) return { ...STILL_WORKS, detail }
   // The failure of another operator may be about the previous password. It is shown for as long as it lasts.
   const hasFailed = condition === 'failed' || (applied?.status === 'False' && applied.reason !== 'Pending')

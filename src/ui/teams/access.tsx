@@ -120,7 +120,7 @@ function People({ namespace, team, listed }: PeopleProps) {
 function describeCount(withAccess: number, total: number): string {
   if (total === 0) return 'No accounts yet. Members appear here after they mint their first password.'
   const people = total === 1 ? '1 person' : `${total.toLocaleString('en')} people`
-  return `${withAccess.toLocaleString('en')} of ${people} ${withAccess === 1 ? 'has' : 'have'} access.`
+  return `${withAccess.toLocaleString('en')} of ${people} ${withAccess === 1 || total === 1 ? 'has' : 'have'} access.`
 }
 
 function PersonRow({ account, isBlocked }: { readonly account: Judged; readonly isBlocked: boolean }) {

@@ -58,9 +58,19 @@ test.each<[string, string, Parts]>([
   ['Sessions may survive', 'waiting', { spec: IN_SET, ...CONFIRMED, status: { keepsSessions: true } }],
   ['Sessions may survive', 'waiting', { spec: IN_SET, ...CONFIRMED, status: { hasUnlistedReplicas: true } }],
   [
-    'Sessions may survive',
+    'May still work',
     'waiting',
-    { password: REVOKED, applied: ['False', 'Failed'], status: { staysLocked: true } },
+    { password: REVOKED, applied: ['False', 'Pending'], status: { staysLocked: true } },
+  ],
+  [
+    'Sessions may survive',
+    'neutral',
+    {
+      spec: IN_SET,
+      ...CONFIRMED,
+      status: { keepsSessions: true },
+      history: [{ operation: 'Revoke', at: MINTED.at, by: 'login', isRetirement: true }],
+    },
   ],
   ['Locked', 'neutral', LOCKED],
   ['May still work', 'neutral', EXPIRING],

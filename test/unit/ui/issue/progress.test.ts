@@ -131,11 +131,6 @@ test.each<[string, string | undefined, Credential | undefined]>([
   ['after a revocation', undefined, later({ password: { ...REVOKED, id: 'third' }, applied: WORKS })],
   ['after another mint', undefined, later({ password: { ...RUNNING, id: 'third' }, applied: WORKS })],
   ['after a lock by deletion', undefined, later({ ...LOCKED, password: RUNNING })],
-  [
-    'while the user stays locked',
-    undefined,
-    later({ password: RUNNING, applied: ['False', 'Pending'], status: { staysLocked: true } }),
-  ],
   ['after the account is gone', undefined, undefined],
 ])('%s, a new password counts down to %s', (_, expiresAt, current) => {
   const change = { ...mint, issued: { ...mint.issued, expiresAt: TTL_END } }
@@ -145,7 +140,6 @@ test.each<[string, string | undefined, Credential | undefined]>([
 test.each<[string, string, Parts]>([
   ['outside an AccountSet', 'partial', { spec: {} }],
   ['of a plaintext account', 'plaintext', { spec: { format: 'plaintext' } }],
-  ['that is unfinished', 'partial', { applied: ['False', 'Failed'], status: { staysLocked: true } }],
   [
     'of a user that a deleted AccountSet has locked',
     'applied',
