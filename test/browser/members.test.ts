@@ -2,6 +2,7 @@
 import type { Browser } from 'playwright-core'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { createClient } from '../../src/client/client.ts'
+import { expectAccessible } from '../support/browser/accessible.ts'
 import { launchChromium } from '../support/browser/chromium.ts'
 import { listedNames, PATIENCE_MS, startVisit, type Visit } from '../support/browser/visit.ts'
 import { type Served, serveCommand } from '../support/processes/cli.ts'
@@ -24,6 +25,27 @@ async function openTeam(): Promise<Visit> {
   await visit.page.goto(`${sandbox.origin}/ui/?namespace=${TEAM.namespace}&account=${TEAM.name}`)
   return visit
 }
+
+test("a member's first mint adds them to the people who have access", async () => {
+  const { page, button, sees, copy } = await openTeam()
+  await sees('1 of 2 people has access')
+  await sees('INC-2041')
+  await expectAccessible(page)
+
+  await page.getByLabel('Sandbox user').selectOption('member')
+  await sees('You can view only your own account')
+  await page.reload()
+  await button('Mint my password…').click()
+  expect(await page.getByLabel('Sandbox user').inputValue()).toBe('member')
+  await page.getByLabel('Reason (required)').fill('A first look')
+  await page.keyboard.press('Enter')
+  expect(await copy('user')).toMatch(/^mia_analysts_/)
+  await sees('The password works')
+  await button('Done').click()
+
+  await page.getByLabel('Sandbox user').selectOption('tenant-viewer')
+  await expect.poll(() => listedNames(page), SOON).toEqual(['li@example.org', 'mia@example.org'])
+})
 
 test('revoking your own team password shows no warning, and keeps the focus in the view', async () => {
   await asJane().mint(TEAM, { reason: 'A second look' })

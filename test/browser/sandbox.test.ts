@@ -4,10 +4,10 @@ import { readFile } from 'node:fs/promises'
 import { createServer, request as forward } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { setTimeout as sleep } from 'node:timers/promises'
-import { AxeBuilder } from '@axe-core/playwright'
 import type { Browser, Page } from 'playwright-core'
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest'
 import { createClient } from '../../src/client/client.ts'
+import { expectAccessible } from '../support/browser/accessible.ts'
 import { findBrokenWords } from '../support/browser/broken-words.ts'
 import { launchChromium } from '../support/browser/chromium.ts'
 import { listedNames, MINT, PATIENCE_MS, startVisit, type Visit } from '../support/browser/visit.ts'
@@ -36,15 +36,6 @@ async function open(url = `${sandbox.origin}/ui/`): Promise<Visit> {
   const visit = await startVisit(browser)
   await visit.page.goto(url)
   return visit
-}
-
-async function expectAccessible(page: Page): Promise<void> {
-  for (const colorScheme of ['light', 'dark'] as const) {
-    await page.emulateMedia({ colorScheme })
-    const { violations } = await new AxeBuilder({ page }).setLegacyMode().analyze()
-    const serious = violations.filter(({ impact }) => impact === 'serious' || impact === 'critical')
-    expect(serious.map(({ id, nodes }) => `${colorScheme}: ${id}: ${nodes[0]?.html}`)).toEqual([])
-  }
 }
 
 describe('the table', () => {
@@ -401,27 +392,6 @@ describe('minting', () => {
     await sees('You don’t have permission to revoke this password')
     expect(await button('Mint…').or(button('Revoke…')).count()).toBe(0)
   })
-})
-
-test("a member's first mint adds them to the people who have access", async () => {
-  const { page, button, sees, copy } = await open(linkTo('orders.analysts'))
-  await sees('1 of 2 people has access')
-  await sees('INC-2041')
-  await expectAccessible(page)
-
-  await page.getByLabel('Sandbox user').selectOption('member')
-  await sees('You can view only your own account')
-  await page.reload()
-  await button('Mint my password…').click()
-  expect(await page.getByLabel('Sandbox user').inputValue()).toBe('member')
-  await page.getByLabel('Reason (required)').fill('A first look')
-  await page.keyboard.press('Enter')
-  expect(await copy('user')).toMatch(/^mia_analysts_/)
-  await sees('The password works')
-  await button('Done').click()
-
-  await page.getByLabel('Sandbox user').selectOption('tenant-viewer')
-  await expect.poll(() => listedNames(page), SOON).toEqual(['li@example.org', 'mia@example.org'])
 })
 
 test("a Login's account cannot be minted, and leads to the steps of its rotation", async () => {

@@ -28,6 +28,7 @@ import {
   describeWorks,
   explainVerdict,
   findEnd,
+  findMessage,
   hasExpired,
   hasLivePassword,
 } from './summary.ts'
@@ -153,7 +154,7 @@ function Facts({ account }: { readonly account: Judged }) {
   const { user, person, address, format, maxExpirationSeconds, accountSet, application } = credential.spec
   const { notAfter } = credential.spec
   const { sessions } = credential.status
-  const end = findEnd(account)
+  const [end, explanation] = [findEnd(account), explainVerdict(account)]
   const { namespace } = credential.metadata
   return (
     <dl>
@@ -162,7 +163,7 @@ function Facts({ account }: { readonly account: Judged }) {
       </Fact>
       <Fact name="Password">
         <Mark {...describeWorks(account)} />
-        <p class="muted">{visible(explainVerdict(account))}</p>
+        <p class="muted">{explanation !== findMessage(account) && visible(explanation)}</p>
       </Fact>
       {(end || hasLivePassword(account)) && (
         <Fact name={nameEnd(account)}>{end ? <FullTime at={end} /> : 'Never'}</Fact>
