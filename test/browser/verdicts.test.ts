@@ -211,7 +211,7 @@ test('a password that an end date has ended before its TTL shows that date on it
     .evaluateAll((all) => all.map((each) => each.getAttribute('datetime')))
   expect(times).toEqual([notAfter, notAfter, notAfter, MINTED.at])
   const clock = new Date(notAfter).toLocaleTimeString('en-US', { timeZone: 'UTC' }).slice(0, -3)
-  await sees(new RegExp(`valid until .* ${clock}`))
+  await sees(new RegExp(`set to expire on .* ${clock}`))
 })
 
 test('a password that has just expired raises no alarm', async () => {

@@ -70,7 +70,7 @@ function Operation({ entry, works, expiresAt, expiredAt }: OperationProps) {
       {reason && <p>Reason: {visible(reason)}</p>}
       <p class="muted">
         <FullTime at={at} />
-        {expiresAt && `, valid until ${absolute(expiresAt)}`}
+        {expiresAt && `, set to expire on ${absolute(expiresAt)}`}
       </p>
     </li>
   )
