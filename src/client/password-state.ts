@@ -1,16 +1,9 @@
-/** What a Credential tells about its password. The web UI and `mintonce access` must agree on it. */
+/** What a Credential tells about the origin of its password. For whether it works, see `verdict.ts`. */
 import type { Credential } from './api.ts'
-import { findApplied } from './applied.ts'
 
 /** Whether somebody may know a password of the account. That is assumed for an origin that a later version adds. */
 export function hasPassword({ status: { password } }: Credential): boolean {
   return password.origin === 'NotIssued' ? password.setElsewhere === true : password.origin !== 'Revoked'
-}
-
-/** Whether somebody may be able to log in. A revoked password still counts until the engine has confirmed the revocation. */
-export function mayHaveAccess(credential: Credential): boolean {
-  const isRevoked = credential.status.password.origin === 'Revoked'
-  return isRevoked ? findApplied(credential)?.status !== 'True' : hasPassword(credential)
 }
 
 export const isPlaintext = ({ spec }: Credential): boolean => spec.format === 'plaintext'

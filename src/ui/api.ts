@@ -12,7 +12,6 @@ import type { AccountSet } from '../k8s/crds/account-set.ts'
 import type { Login } from '../k8s/crds/login.ts'
 import type { Verb } from './issue/request.ts'
 import { type Block, type BlockConfigMap, findBlocks } from './teams/blocks.ts'
-import { MAX_SKEW_SECONDS } from './time.ts'
 
 export type Api = ReturnType<typeof createApi>
 
@@ -30,6 +29,11 @@ const PAGE_SIZE = 500
 const TIME_LIMIT_MS = 60_000
 /** The time limit of a dry run, for which a button waits. */
 const DRY_RUN_LIMIT_MS = 5000
+/**
+ * The difference from the server's clock that is ignored, because the Date header has one-second resolution and is
+ * delayed by the network.
+ */
+const SKEW_TOLERANCE_MS = 5000
 
 export function createApi({ baseUrl, group, token, ...browser }: ApiOptions) {
   let skewMs = 0
@@ -37,7 +41,7 @@ export function createApi({ baseUrl, group, token, ...browser }: ApiOptions) {
     const response = await browser.fetch(request)
     const serverTime = parseHttpDate(response.headers.get('Date') ?? '')
     const difference = serverTime === undefined ? skewMs : serverTime - browser.now()
-    skewMs = Math.abs(difference) > MAX_SKEW_SECONDS * 1000 ? difference : 0
+    skewMs = Math.abs(difference) > SKEW_TOLERANCE_MS ? difference : 0
     return response
   }
   const client = createClient({ baseUrl, group, token, fetch })

@@ -2,12 +2,6 @@
 
 export const [MINUTE, HOUR, DAY] = [60, 3600, 86_400]
 
-/**
- * The difference from the server's clock that is ignored, because the Date header has one-second resolution and is
- * delayed by the network.
- */
-export const MAX_SKEW_SECONDS = 5
-
 const UNITS = [
   { name: 'day', seconds: DAY },
   { name: 'hour', seconds: HOUR },

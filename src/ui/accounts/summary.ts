@@ -5,7 +5,7 @@ import { hasPassword } from '../../client/password-state.ts'
 import type { VerdictReason } from '../../client/verdict.ts'
 import { findExpiry } from '../../core/expired.ts'
 import { isWholeTeam } from '../teams/people.ts'
-import { MAX_SKEW_SECONDS, secondsUntil } from '../time.ts'
+import { secondsUntil } from '../time.ts'
 import type { Labelled } from '../tone.ts'
 import { isAbandoned, type Judged } from './judged.ts'
 
@@ -86,9 +86,8 @@ export const hasLivePassword = ({ credential, verdict }: Judged): boolean =>
 export const hasExpired = (credential: Credential): boolean =>
   credential.status.password.overdue === true || findExpiry(credential) !== undefined
 
-/** When the password ends, or has ended. One that has ended has no time left, whatever its TTL was. */
-export const findEnd = ({ verdict: { password, end }, now }: Judged): string | undefined =>
-  password === 'Ended' && end !== undefined && secondsUntil(end, now) > MAX_SKEW_SECONDS ? undefined : end
+/** When the password ends, or has ended. */
+export const findEnd = ({ verdict }: Judged): string | undefined => verdict.end
 
 /** The Credential's own message. The mint service starts it with "overdue" as soon as a password expires, which is no news. */
 export function findMessage({ credential, verdict }: Judged): string | undefined {

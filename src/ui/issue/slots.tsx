@@ -3,6 +3,7 @@
  * who revokes under the team's name gets that warning from the mint service.
  */
 import type { Credential } from '../../client/client.ts'
+import { mayLogIn } from '../../client/verdict.ts'
 import { describeSlotsInUse } from '../../core/slots-in-use.ts'
 import { capitalize, shellWord, visible } from '../../core/text.ts'
 import { judgeAll } from '../accounts/judged.ts'
@@ -18,9 +19,7 @@ export function SlotsInUse({ member }: { readonly member: Credential }) {
   const { person = '' } = member.spec
   const live = useLive(() => api.credentials.list(namespace), { ...LIST_PACE, endsOnDenial: true })
   const slots = findSlots(judgeAll(live.value ?? [], api.now()), member)
-  const count = slots.filter(
-    ({ verdict }) => verdict.password === 'Works' || verdict.password === 'MayWork',
-  ).length
+  const count = slots.filter(({ verdict }) => mayLogIn(verdict)).length
   const unknown = `any parallel passwords of ${person} were not revoked${live.failure ? ', and they cannot be listed' : ''}`
   const known = count > 0 ? [describeSlotsInUse('this member’s', count, shellWord(person))] : []
   return (
