@@ -294,19 +294,9 @@ describe('the closing note names', () => {
     await expectLogin(await mint(person, 'orders.report'))
   })
 
-  test('the ways that need a node, or something other than RBAC', async () => {
+  test('the ways that need something other than RBAC', async () => {
     const note = (await review()).notes.at(-1)
-    const ofNode = ['pods/exec', 'create a pod', 'change a workload']
-    for (const way of [
-      ...ofNode,
-      'backup',
-      'verifier',
-      'front proxy',
-      'OIDC',
-      'mintonce-ca',
-      'mintonce ui',
-      'web UI',
-    ])
+    for (const way of ['backup', 'verifier', 'front proxy', 'OIDC', 'mintonce-ca', 'mintonce ui', 'web UI'])
       expect(note).toContain(way)
   })
 })

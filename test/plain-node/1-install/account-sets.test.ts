@@ -14,6 +14,7 @@ import { expectConfinedAndWorking, expectSecretsClosed } from './chosen-namespac
 import { expectHealthy, expectLeastPrivilege, expectOnlyTls, withEmptyCluster } from './quick-start.ts'
 import { testTeamsPage } from './teams.ts'
 import { followTutorialForPeople, followTutorialRotation } from './tutorial.ts'
+import { testWaysThroughPods } from './ways-through-pods.ts'
 
 const ROTATIONS = sized({ usual: 3, soak: 5 })
 const EXAMPLE = 'examples/getting-started'
@@ -109,6 +110,8 @@ test('the quick start survives a typo in host followed by the deletion of its po
 })
 
 describe('docs/people/teams.md', () => testTeamsPage(asSuperuser))
+
+describe('the access review names a way to a working password:', () => testWaysThroughPods(psql))
 
 test("the example of docs/databases/accountsets.md adds a person's account", async () => {
   await succeed('kubectl', ['apply', '-f', '-'], { stdin: codeOf('#sets-example') })
