@@ -10,6 +10,7 @@ import { kubeconfig } from '../../test/support/network/kubeconfig-file.ts'
 import { command } from '../../test/support/processes/command.ts'
 import { binding, company, EVERYTHING } from '../../test/support/samples/access.ts'
 import { builtFile } from '../../test/support/tools/own-build.ts'
+import { buildRelease, LAST_RELEASE } from '../../test/support/tools/releases.ts'
 import { type Bench, field, inPairs, type Row } from '../measure.ts'
 
 const LIMITS = { seconds: 5, mebibytes: 256 }
@@ -24,7 +25,7 @@ const REPORT_USAGE = `data:text/javascript,${encodeURIComponent(`
   })`)}`
 
 /** With chosen namespaces, the mint service warns about a list across them, and ignores its limit. */
-async function prepare(bench: Bench, size: number, { isRestricted } = { isRestricted: false }) {
+async function prepare(bench: Bench, size: number, { isRestricted = false, isReleased = false } = {}) {
   const objects = company(size)
   const chosen = new Set<string>(
     objects.filter(({ kind }) => kind === 'AccountSet').map(({ metadata }) => metadata.namespace),
@@ -46,16 +47,8 @@ async function prepare(bench: Bench, size: number, { isRestricted } = { isRestri
   bench.atEnd(() => rm(folder, { recursive: true }))
   const cluster = { server: `http://127.0.0.1:${(server.address() as AddressInfo).port}` }
   const file = await kubeconfig(join(folder, 'kubeconfig'), { cluster })
-  const args = [
-    '--import',
-    REPORT_USAGE,
-    await builtFile('cli.js'),
-    'access',
-    '-A',
-    '-o',
-    'json',
-    `--kubeconfig=${file}`,
-  ]
+  const cli = isReleased ? join(await buildRelease(LAST_RELEASE), 'dist/cli.js') : await builtFile('cli.js')
+  const args = ['--import', REPORT_USAGE, cli, 'access', '-A', '-o', 'json', `--kubeconfig=${file}`]
 
   return async (): Promise<typeof LIMITS> => {
     const { code, stdout, stderr } = await command(process.execPath, args)
@@ -68,6 +61,8 @@ export const access: Row = async (bench) => {
   const size = bench.isQuick ? 1 : 10
   const sides = { ours: await prepare(bench, 10 * size), baseline: await prepare(bench, size) }
   const pairs = await inPairs(bench, { rounds: 5, warmUp: 0 }, sides)
+  const baseline = await prepare(bench, 10 * size, { isReleased: true })
+  const builds = await inPairs(bench, { rounds: 15, warmUp: 1 }, { ours: sides.ours, baseline })
   const restricted = await (await prepare(bench, 10 * size, { isRestricted: true }))()
   const what = '`access -A` of 10,000 Credentials and 5,000 bindings'
   const against = 'a tenth of each'
@@ -81,6 +76,8 @@ export const access: Row = async (bench) => {
   return [
     { what: `CPU time of ${what}`, against, unit: 's', goal: 10, ...field(pairs, 'seconds') },
     { what: 'its peak memory', against, unit: 'MiB', goal: 10, ...field(pairs, 'mebibytes') },
+    { what: 'its CPU time', against: LAST_RELEASE, unit: 's', goal: 1.1, ...field(builds, 'seconds') },
+    { what: 'its peak memory', against: LAST_RELEASE, unit: 'MiB', goal: 1.1, ...field(builds, 'mebibytes') },
     judge('the highest of those rounds', pairs.ours),
     judge('with chosen namespaces', [restricted]),
   ]
