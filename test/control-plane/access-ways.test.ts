@@ -307,3 +307,28 @@ test("an application's namespace shows its Login, with the access level of a rem
     (await review('-n shop')).passwords.filter(({ login }) => login === 'shop/cart')
   await expect.poll(listCart, SOON).toMatchObject([{ namespace: 'db', state: 'Works', access: 'role app' }])
 })
+
+// This test is the last, because it stops the operator.
+test('the review and the revocation agree on a password whose replacement is not applied', async () => {
+  const eve = await company.hire('eve', 'staff')
+  const [replaced, working] = [await mint(eve, 'orders.early'), await mint(eve, 'orders.kept')]
+  await mint(maria, 'orders.early')
+  const admin = await hire(
+    'offboarders',
+    'db',
+    rule(GROUP, 'credentials', 'list get'),
+    rule(GROUP, 'credentials/revoke', 'create'),
+  )
+  await company.operator.stop()
+  await run(maria, 'kubectl mint -n db orders.kept --wait=0 -o password')
+
+  expect([await logsIn(site.server, replaced), await logsIn(site.server, working)]).toEqual([false, true])
+  expect(await review('-n db --person eve@example.org')).toMatchObject({
+    passwords: [{ credential: 'orders.kept', state: 'MayWork', mintedBy: 'eve@example.org' }],
+    sessions: [{ credential: 'orders.early', mintedBy: 'eve@example.org' }],
+  })
+  expect(await admin('kubectl revoke -n db --person eve@example.org --wait=2s')).toMatchObject({
+    code: 8,
+    stderr: expect.stringContaining('for db/orders.kept may still work'),
+  })
+})

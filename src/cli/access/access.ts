@@ -48,7 +48,7 @@ export async function reviewAccess(
   { namespace, person, kubectlFlags = [] }: Options,
 ): Promise<Report> {
   const at = now()
-  const inventory = await readInventory(createClusterReader(fetch), mintService, namespace)
+  const inventory = await readInventory(createClusterReader(fetch), mintService, { namespace, person })
   const { credentials, sets, logins, blocks, bindings, hasAllAccounts } = inventory
   const { url, isTunneled = true } = mintService.serverCheck ?? {}
   const isSame = isTunneled || (hasAllAccounts ? isSameCluster(inventory) : undefined)
@@ -95,6 +95,9 @@ export async function reviewAccess(
       ...inventory.listWarnings.map((warning) => `${warning}.`),
       ...(isSame === undefined
         ? [`No AccountSet confirms that ${url} belongs to the cluster of your kubeconfig.`]
+        : []),
+      ...(namespace && sets.some(({ metadata }) => metadata.namespace !== namespace)
+        ? ["For the other users of a Login's server, review the namespace of its accounts."]
         : []),
       `The report is from ${toTimestamp(at)}.`,
       OTHER_WAYS,

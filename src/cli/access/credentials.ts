@@ -35,16 +35,17 @@ export async function readCredentials(
   service: MintService,
   namespace: string | undefined,
   chosen: ReadonlySet<string>,
+  keepsHistory: boolean,
 ): Promise<Listing> {
   // A list across chosen namespaces has no pages, and can be of any size. A list of one namespace has them.
   const maySplit = namespace === undefined && chosen.size > 0
-  const whole = await list(maySplit ? skippingPartialLists(service) : service, namespace)
+  const whole = await list(maySplit ? skippingPartialLists(service) : service, namespace, keepsHistory)
   const lists = new Map<string, typeof whole>()
   if (maySplit && whole.warnings.length > 0)
     await forEachLimited(
       [...chosen],
       CONCURRENCY,
-      async (each) => void lists.set(each, await list(service, each)),
+      async (each) => void lists.set(each, await list(service, each, keepsHistory)),
     )
 
   const credentials = [whole, ...[...chosen].flatMap((each) => lists.get(each) ?? [])].flatMap(
@@ -68,7 +69,11 @@ const skippingPartialLists = (service: MintService): MintService => ({
   },
 })
 
-async function list({ fetch, group, serverCheck }: MintService, namespace: string | undefined) {
+async function list(
+  { fetch, group, serverCheck }: MintService,
+  namespace: string | undefined,
+  keepsHistory: boolean,
+) {
   const apiVersion = `${group}/v1alpha1`
   const url = `${KUBE_ORIGIN}/apis/${apiVersion}${namespace ? `/namespaces/${namespace}` : ''}/credentials`
   const items: Credential[] = []
@@ -82,7 +87,11 @@ async function list({ fetch, group, serverCheck }: MintService, namespace: strin
       query,
       signal,
     })
-    return page.ok ? { ...page, value: { ...page.value, items: page.value.items.map(trim) } } : page
+    if (!page.ok) return page
+    return {
+      ...page,
+      value: { ...page.value, items: page.value.items.map((each) => trim(each, keepsHistory)) },
+    }
   })
   if (last.ok) return { items, warnings: last.warnings }
 
@@ -94,7 +103,11 @@ async function list({ fetch, group, serverCheck }: MintService, namespace: strin
 }
 
 /** Drops the CA certificates, and the history before the current password. They are most of a Credential's size. */
-function trim({ metadata, spec: { tls: _tls, tunnel: _tunnel, ...spec }, status }: Credential): Credential {
+function trim(
+  { metadata, spec: { tls: _tls, tunnel: _tunnel, ...spec }, status }: Credential,
+  keepsHistory: boolean,
+): Credential {
+  if (keepsHistory) return { metadata, spec, status }
   const current = status.history.findIndex(({ operation }) => operation !== 'Revoke')
   return { metadata, spec, status: { ...status, history: status.history.slice(0, Math.max(current, 0) + 1) } }
 }

@@ -85,8 +85,10 @@ export function isSameCluster({ credentials, sets }: Inventory): boolean | undef
 export const warnOfUnready = (sets: readonly AccountSet[]): readonly Finding[] =>
   sets.flatMap(({ metadata, status }) => {
     const ready = status?.conditions?.find(({ type }) => type === 'Ready')
-    if (ready?.status !== 'False') return []
-    const message = `AccountSet ${fullName(metadata)} is not ready (${ready.reason}), and its list of other users may be out of date`
+    const isUnseen = (metadata.generation ?? 0) > (status?.observedGeneration ?? 0)
+    if (ready?.status !== 'False' && !isUnseen) return []
+    const cause = isUnseen ? 'the operator has not seen its last change' : ready?.reason
+    const message = `AccountSet ${fullName(metadata)} is not ready (${cause}), so its users may have other access levels, and its list of other users may be out of date`
     return finding('NotReady', message, ASK_DOCTOR)
   })
 

@@ -8,7 +8,7 @@ import { type Listing, type MintService, readCredentials } from './credentials.t
 import { trackGaps } from './gaps.ts'
 import { listNamespaces, narrowToNamespace } from './neighbors.ts'
 import { type Rbac, readRbac } from './rbac.ts'
-import type { ListedBlock } from './report.ts'
+import type { ListedBlock, Report } from './report.ts'
 import type { Accounts, ListedLogin } from './targets.ts'
 
 export interface Inventory extends Accounts, Listing, Rbac {
@@ -25,7 +25,7 @@ const LOGINS = `${LOGIN_API_VERSION}/logins` as const
 export async function readInventory(
   reader: ClusterReader,
   mintService: MintService,
-  namespace: string | undefined,
+  { namespace, person }: Pick<Report, 'namespace' | 'person'>,
 ): Promise<Inventory> {
   const { attempt, found } = trackGaps()
   const ifServed = async <T>(resource: string, list: () => Promise<readonly T[]>) =>
@@ -46,7 +46,8 @@ export async function readInventory(
   const allRbac = namespace ? undefined : await readRbac(reader, mintService.group, undefined, attempt)
   // Read after the AccountSets, so that the list has every account that a status names.
   const listings = await readEach((scope) =>
-    readCredentials(mintService, scope, allRbac?.chosen ?? new Set()),
+    // Only the history shows the passwords that somebody has replaced.
+    readCredentials(mintService, scope, allRbac?.chosen ?? new Set(), person !== undefined),
   )
   const all = {
     credentials: listings.flatMap((listing) => listing?.credentials ?? []),

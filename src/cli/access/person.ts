@@ -6,10 +6,13 @@ import { nameBlock } from '../../credentials/team/block.ts'
 import { fullName } from '../../k8s/crds/login.ts'
 import { impliedGroups, isSubject } from '../../k8s/rbac.ts'
 import { findNearNames, isOtherSpelling, namesIn, passwordStateOf } from '../../kubectl/revoke-all/choose.ts'
+import { findReplaced } from '../../kubectl/revoke-all/replaced.ts'
 import { warnOfForeignMembers } from './doubts.ts'
 import { entryOf } from './entries.ts'
 import { narrow } from './grants.ts'
+import { listReplaced } from './passwords.ts'
 import type { Grant, Password, Report } from './report.ts'
+import { noteOpenSetups } from './sessions.ts'
 import type { Accounts } from './targets.ts'
 import { indexTargets } from './targets.ts'
 
@@ -44,9 +47,16 @@ export function selectPerson(report: Report, accounts: Accounts, name: string, n
   const isNamed = (username: string) => [username, username.replace(/@[^@]*$/, '')].includes(name)
   const blockNames = people.map(nameBlock)
   const isOwn = (password: Password) => ownNames.has(nameOf(password))
+  const others = credentials.filter(({ metadata }) => !ownNames.has(fullName(metadata)))
+  const earlier = people.map((person) => findReplaced(person, others, now))
+  const replaced = listReplaced(
+    earlier.flatMap((each) => each.replaced),
+    [...report.passwords, ...report.sessions],
+  )
+  const own = [...report.passwords.filter(isOwn), ...report.sessions.filter(isOwn), ...replaced]
   const selected = {
-    passwords: report.passwords.filter(isOwn),
-    sessions: report.sessions.filter(isOwn),
+    passwords: own.filter(({ state }) => state !== 'Ended'),
+    sessions: own.filter(({ state }) => state === 'Ended'),
     grants,
     blocks: report.blocks.filter(({ configMap }) => blockNames.includes(configMap)),
     endDates: report.endDates.filter(
@@ -57,12 +67,17 @@ export function selectPerson(report: Report, accounts: Accounts, name: string, n
     otherUsers: report.otherUsers.filter(({ username = name }) => isNamed(username)),
   }
   const isKnown =
-    theirs.length + selected.blocks.length > 0 ||
+    theirs.length + replaced.length + selected.blocks.length > 0 ||
     grants.some(({ subject }) => isSubject(subject, { username: name, groups: [] }, '')) ||
     selected.otherUsers.some(({ username }) => username !== undefined)
   const notes = [
     ...named.map(describeUser),
     ...(isKnown ? [] : [describeUnknown(name, credentials)]),
+    ...noteCutHistories(
+      name,
+      earlier.flatMap(({ unknown }) => unknown),
+    ),
+    ...noteOpenSetups(accounts.sets),
     ...(grants.some(({ subject }) => mayContain(subject, name)) ? [GROUPS_NOTE] : []),
   ]
   const ofOthers = new Set(report.passwords.filter((each) => !isOwn(each)).map(nameOf))
@@ -129,7 +144,14 @@ function targetsOf({ sets, logins }: Accounts, credentials: readonly Credential[
 const describeUser = ({ metadata, spec }: Credential): string =>
   `${spec.user} is the database user of the Credential ${fullName(metadata)}${spec.person ? `, which belongs to ${spec.person}` : ''}.`
 
+function noteCutHistories(name: string, credentials: readonly Credential[]): readonly string[] {
+  const names = [...new Set(credentials.map(({ metadata }) => fullName(metadata)))]
+  return names.length === 0
+    ? []
+    : [`The history of ${shortList(names, 3)} is too short to tell whether ${name} has a session there.`]
+}
+
 function describeUnknown(name: string, credentials: readonly Credential[]): string {
-  const near = findNearNames(name, namesIn(credentials))
+  const near = findNearNames(name, namesIn(credentials)).filter((each) => each !== name)
   return `No password, binding or block names ${name}.${near.length > 0 ? ` Did you mean ${shortList(near, 3)}?` : ''}`
 }

@@ -1,16 +1,17 @@
-/** Keeps a full report from repeating, for each ended password, that its setup cannot terminate sessions. */
+/** Says once for each setup that it cannot terminate sessions, rather than for each ended password. */
 import { shortList } from '../../core/lists.ts'
+import { UNLISTED_REPLICAS } from '../../core/unchecked-replicas.ts'
+import type { AccountSet } from '../../k8s/crds/account-set.ts'
 import { fullName } from '../../k8s/crds/login.ts'
 import type { Report } from './report.ts'
 import type { Accounts } from './targets.ts'
 
 /** Replaces those rows with one note for each AccountSet, and one for all other accounts. */
-export function summarizeSessions(report: Report, { credentials }: Accounts): Report {
+export function summarizeSessions(report: Report, { credentials, sets }: Accounts): Report {
   const ofSetups = report.sessions.filter(({ neverEndsSessions }) => neverEndsSessions)
-  if (ofSetups.length === 0) return report
-  const sets = new Map(credentials.map(({ metadata, spec }) => [fullName(metadata), spec.accountSet]))
+  const owners = new Map(credentials.map(({ metadata, spec }) => [fullName(metadata), spec.accountSet]))
   const bySetup = Map.groupBy(ofSetups, ({ namespace, credential }) => {
-    const set = sets.get(`${namespace}/${credential}`)
+    const set = owners.get(`${namespace}/${credential}`)
     return set ? `in AccountSet ${namespace}/${set}` : 'outside an AccountSet'
   })
   const notes = [...bySetup].map(([setup, ended]) => {
@@ -18,6 +19,24 @@ export function summarizeSessions(report: Report, { credentials }: Accounts): Re
     const causes = [...new Set(ended.map(({ message }) => message))].join('; ')
     return `Sessions may remain for the ended passwords ${setup} (${shortList(names, 3)}): ${causes}.`
   })
+  const unnamed = sets.filter(({ metadata }) => !bySetup.has(`in AccountSet ${fullName(metadata)}`))
   const sessions = report.sessions.filter(({ neverEndsSessions }) => !neverEndsSessions)
-  return { ...report, sessions, notes: [...notes, ...report.notes] }
+  return { ...report, sessions, notes: [...notes, ...noteOpenSetups(unnamed), ...report.notes] }
+}
+
+/** The removal of an entry or a team deletes its Credentials, so only the AccountSet shows that their sessions may remain. */
+export const noteOpenSetups = (sets: readonly AccountSet[]): readonly string[] =>
+  sets.flatMap((set) => {
+    const cause = explainOpenSetup(set)
+    return cause
+      ? `Sessions may remain for the removed accounts of AccountSet ${fullName(set.metadata)}. ${cause}.`
+      : []
+  })
+
+function explainOpenSetup({ spec: { server }, status }: AccountSet): string | undefined {
+  // With `allowOpenSessions`, the admin user may be able to terminate sessions after all, which only a row shows.
+  const rows = [...(status?.users ?? []), ...(status?.teams ?? [])]
+  if (server.allowOpenSessions && (rows.length === 0 || rows.some(({ keepsSessions }) => keepsSessions)))
+    return 'See allowOpenSessions in docs/databases/admin-user.md'
+  return server.engine === 'postgresql' && status?.replicas?.unlisted ? UNLISTED_REPLICAS : undefined
 }

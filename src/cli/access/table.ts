@@ -85,7 +85,7 @@ function listSections({
         qualify(each.namespace, each.team ?? each.credential),
         `${each.username}${each.state === 'MayWork' ? ' (may work)' : ''}`,
         each.access,
-        each.expiresAt ?? 'never',
+        each.expiresAt ?? (each.cause === 'SetElsewhere' ? 'unknown' : 'never'),
         each.reason,
       ]),
       remarks: explain(passwords),

@@ -12,9 +12,9 @@ import { adviseOnPoolers } from '../open-sessions.ts'
 import { judgeSurvivors, judgeUnconfirmed, MAY_STILL_WORK } from '../outcome.ts'
 import { isUnapplied, type Waited } from '../wait.ts'
 import { passwordStateOf } from './choose.ts'
-import { type Context, LIST_TIMEOUT_MS } from './context.ts'
+import { type Context, LIST_TIMEOUT_MS, RETRY_PAUSE_MS } from './context.ts'
 import { type Counts, explainNewPasswords, fullName, warnOfUnfinished } from './messages.ts'
-import { type Progress, RETRY_PAUSE_MS, ROUNDS } from './rounds.ts'
+import { type Progress, ROUNDS } from './rounds.ts'
 import { waitForAll } from './wait-for-all.ts'
 
 /** The results that the engines report for revocations in this run and for earlier ones. */

@@ -2,6 +2,7 @@
 import type { Credential, Issued } from '../../client/client.ts'
 import { ifUnchanged } from '../../client/guard.ts'
 import { visible } from '../../core/text.ts'
+import { sleep } from '../../core/time-limit.ts'
 import { type Called, createCalls } from '../calls.ts'
 import type { Io } from '../io.ts'
 import type { Transport } from '../transport.ts'
@@ -10,6 +11,8 @@ import { fullName, type Search } from './messages.ts'
 
 /** The default timeout of a list request after a change, so that a request that hangs cannot make the wait endless. */
 export const LIST_TIMEOUT_MS = 30_000
+
+export const RETRY_PAUSE_MS = 500
 
 export interface Context {
   readonly search: Search
@@ -64,4 +67,20 @@ export function createContext(
       })
     },
   }
+}
+
+/** Lists again while `isPending` holds, and returns the last list. `until` is on the clock of `performance.now`. */
+export async function listWhile(
+  isPending: (listed: readonly Credential[]) => boolean,
+  first: readonly Credential[],
+  until: number | undefined,
+  { list }: Context,
+): Promise<readonly Credential[]> {
+  let last = first
+  while (until && performance.now() < until && isPending(last)) {
+    await sleep(Math.min(RETRY_PAUSE_MS, until - performance.now()))
+    const listed = await list(LIST_TIMEOUT_MS)
+    if (listed.ok) last = listed.value
+  }
+  return last
 }

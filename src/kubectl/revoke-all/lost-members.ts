@@ -4,15 +4,13 @@
  */
 import type { Credential } from '../../client/client.ts'
 import { judgeKeptSessions } from '../../client/verdict.ts'
-import { sleep } from '../../core/time-limit.ts'
 import type { Subject } from '../command-line.ts'
 import { EXIT } from '../exit-codes.ts'
 import { judgeSurvivors } from '../outcome.ts'
 import { ASK_DOCTOR, isUnapplied } from '../wait.ts'
 import type { Confirmation } from './confirm.ts'
-import { type Context, LIST_TIMEOUT_MS } from './context.ts'
+import { type Context, listWhile } from './context.ts'
 import { fullName } from './messages.ts'
-import { RETRY_PAUSE_MS } from './rounds.ts'
 
 interface Team {
   readonly credential: Credential
@@ -29,14 +27,13 @@ interface Team {
 export async function checkLostMembers(
   first: readonly Credential[],
   until: number | undefined,
-  { search, list, say }: Context,
+  context: Context,
 ): Promise<Pick<Confirmation, 'exits' | 'hasWarned'>> {
-  let teams = findTeams(first, search.subject)
-  while (until && performance.now() < until && teams.some(mayHaveLostMember)) {
-    await sleep(Math.min(RETRY_PAUSE_MS, until - performance.now()))
-    const listed = await list(LIST_TIMEOUT_MS)
-    if (listed.ok) teams = findTeams(listed.value, search.subject)
-  }
+  const { search, say } = context
+  const teamsIn = (listed: readonly Credential[]) => findTeams(listed, search.subject)
+  const teams = teamsIn(
+    await listWhile((listed) => teamsIn(listed).some(mayHaveLostMember), first, until, context),
+  )
   const doubts = teams.flatMap((team) => {
     if (mayHaveLostMember(team)) return describeLostMember(team, until !== undefined)
     // The revocation of any member would report the same.

@@ -27,7 +27,7 @@ import {
   warnOfLogin,
 } from './messages.ts'
 import { createProgress, type Progress, revokeInRounds } from './rounds.ts'
-import { warnOfSessions } from './sessions.ts'
+import { awaitReplacements, warnOfSessions } from './sessions.ts'
 
 /**
  * Revokes the passwords of a person or a team, and returns the exit code. After several failures, that is the lowest of
@@ -144,10 +144,11 @@ async function revokeAndConfirm(first: readonly Credential[], context: Context) 
   const result = until
     ? await awaitEngines({ progress, earlier, until, revokeListed }, context)
     : judgeWithoutWait(progress, earlier, judge, context)
+  const ofReplaced = await awaitReplacements(first, until, context)
   if (!waitMs && revokedBefore.some((each) => needsRepeat(each, subject) && !isUnfinished(each)))
     say(SUGGEST_WAIT)
   const hasWarned = result.hasWarned || lost.hasWarned || hasDoubts || context.hasServerWarned()
-  return { ...result, exits: [...result.exits, ...lost.exits], progress, hasWarned }
+  return { ...result, exits: [...result.exits, ...lost.exits, ...ofReplaced], progress, hasWarned }
 }
 
 function reportFailures({ failed }: Progress, { say }: Context): void {

@@ -8,7 +8,7 @@ import { sleep } from '../../core/time-limit.ts'
 import { EXIT, type Exit, WORTH_RETRYING } from '../exit-codes.ts'
 import { isLocked } from '../locked.ts'
 import { needsRepeat, passwordStateOf } from './choose.ts'
-import type { Context } from './context.ts'
+import { type Context, RETRY_PAUSE_MS } from './context.ts'
 import { explainDelivered, fullName, type Search } from './messages.ts'
 
 /** How many revocations are sent at a time. The operator applies those that it finds together in one sweep. */
@@ -16,7 +16,6 @@ const AT_ONCE = 16
 /** The same in later rounds. It is lower, because an overloaded server may have caused the failures. */
 const RETRIED_AT_ONCE = 4
 export const ROUNDS = 4
-export const RETRY_PAUSE_MS = 500
 
 /**
  * The state of each Credential in this run, by its full name. A Credential is in at most one of `revoked`, `repeated`

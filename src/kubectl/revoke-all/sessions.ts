@@ -2,36 +2,53 @@
  * Warns of the sessions that `--person` and `--id` leave open. Minting does not terminate sessions. A person can therefore
  * still be connected to an account whose current password belongs to someone else.
  */
+import { findApplied, lacksAccountSet } from '../../client/applied.ts'
 import type { Credential } from '../../client/client.ts'
-import { judgeAmong, mayHaveAccess } from '../../client/verdict.ts'
+import { EXIT, type ExitCode } from '../exit-codes.ts'
 import { adviseOnOpenSessions, adviseOnPoolers } from '../open-sessions.ts'
 import { type Place, revokeCommand } from '../revoke-command.ts'
-import { isUnapplied } from '../wait.ts'
-import { isMintBy, passwordStateOf } from './choose.ts'
+import { ASK_DOCTOR, isUnapplied } from '../wait.ts'
+import { type Context, listWhile } from './context.ts'
 import { describeSubject, fullName, type Search } from './messages.ts'
-
-/** The maximum number of entries that the server keeps in a history. */
-const FULL_HISTORY = 10
-
-type History = Credential['status']['history']
+import { FULL_HISTORY, findReplaced, sinceLastRevoke } from './replaced.ts'
 
 /** Lists each account that the person has minted since it was last revoked, and explains how to terminate their session. */
 export function warnOfSessions(search: Search, listed: readonly Credential[]): string[] {
   const { subject } = search
   if (!('person' in subject)) return []
-  const judge = judgeAmong(listed, Date.now())
-  const others = listed.filter(
-    (each) => passwordStateOf(each, subject) === 'unrelated' && mayHaveAccess(judge(each)),
-  )
-  const hasMinted = (credential: Credential) =>
-    sinceLastRevoke(credential).some((entry) => isMintBy(subject.person, entry, credential))
-  const unknown = others.filter((each) => !hasMinted(each) && hasLostMints(each))
+  const { replaced, unknown } = findReplaced(subject.person, listed, Date.now())
   return [
-    ...others
-      .filter(hasMinted)
-      .flatMap((each) => [warnOfSession(search, each), ...howToTerminate(search, each)]),
+    ...replaced.flatMap(({ credential }) => [
+      warnOfSession(search, credential),
+      ...howToTerminate(search, credential),
+    ]),
     ...(unknown.length > 0 ? [warnOfCutHistories(search, unknown)] : []),
   ]
+}
+
+/** Waits until the passwords that have replaced the person's are applied. Before that, theirs may still work. */
+export async function awaitReplacements(
+  first: readonly Credential[],
+  until: number | undefined,
+  context: Context,
+): Promise<readonly ExitCode[]> {
+  const { search, say } = context
+  const { subject } = search
+  if (!until || !('person' in subject)) return []
+  const findUnapplied = (listed: readonly Credential[]) =>
+    findReplaced(subject.person, listed, Date.now())
+      .replaced.map(({ credential }) => credential)
+      .filter(isUnapplied)
+  const mayBeApplied = (credential: Credential) => !lacksAccountSet(findApplied(credential))
+  const last = await listWhile((listed) => findUnapplied(listed).some(mayBeApplied), first, until, context)
+  const unapplied = findUnapplied(last).map(fullName)
+  if (unapplied.length === 0) return []
+  for (const name of unapplied)
+    say(
+      `error: the password that ${describeSubject(search)} has minted for ${name} may still work: its replacement is not applied`,
+    )
+  say(ASK_DOCTOR)
+  return [EXIT.notApplied]
 }
 
 /**
@@ -46,27 +63,6 @@ export function warnOfReplacedSession(place: Place, credential: Credential): str
     `warning: replacing a password of ${fullName(credential)} does not terminate its sessions. Its holder may still have a session, which can set a new password.`,
     ...howToTerminate(place, credential),
   ]
-}
-
-/**
- * Returns the history entries since the last revocation, for an account that somebody may still use. If that account is
- * revoked, its newest revocations have therefore not ended everything, and do not count.
- */
-function sinceLastRevoke(credential: Credential): History {
-  const { history, password } = credential.status
-  const isUnfinished = password.origin === 'Revoked' || isUnapplied(credential)
-  const firstApplied = isUnfinished ? history.findIndex((entry) => !isRevoke(entry)) : 0
-  const applied = history.slice(Math.max(firstApplied, 0))
-  const last = applied.findIndex(isRevoke)
-  return last < 0 ? applied : applied.slice(0, last)
-}
-
-const isRevoke = ({ operation }: History[number]): boolean => operation === 'Revoke'
-
-/** Whether entries since the last revocation might have dropped out of the history. Only its owner mints a team account. */
-function hasLostMints({ spec, status: { history } }: Credential): boolean {
-  const hasOnlyMints = history.every(({ operation }) => operation === 'Mint')
-  return spec.person === undefined && history.length >= FULL_HISTORY && hasOnlyMints
 }
 
 function warnOfSession(search: Search, credential: Credential): string {

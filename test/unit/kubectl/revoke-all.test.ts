@@ -144,8 +144,34 @@ describe('an account that somebody else has minted after the person', () => {
     const item = write(afterJane(), 'Revoke', 'admin')
     expect(await said(item)).toMatch(/^Nothing to revoke/)
     item.status.conditions = PENDING
-    expect(await said(item)).toMatch(/^warning: jane has minted shop\/web,.* password may still work/)
+    expect(await said(item, NO_WAIT)).toMatch(
+      /^warning: jane has minted shop\/web,.* password may still work/,
+    )
     expect(await said(write(item, 'Mint', 'li'))).toMatch(/^Nothing to revoke/)
+  })
+
+  test.each([
+    ['mint', afterJane()],
+    ['revocation', write(afterJane(), 'Revoke', 'admin')],
+  ])('fails the command while the last %s is not applied, unless it does not wait', async (_, item) => {
+    item.status.conditions = PENDING
+    expect(await revokeAmong([item], [...JANE, '-A', '--wait=1s'])).toMatchObject({
+      code: 8,
+      stderr: expect.stringContaining('error: the password that jane has minted for shop/web may still work'),
+    })
+    expect(await revokeAmong([item], [...JANE, '-A', NO_WAIT])).toMatchObject({ code: 0 })
+  })
+
+  test('is awaited until its new password is applied', async () => {
+    const item = afterJane()
+    const applied = item.status.conditions
+    let lists = 0
+    function onList(): undefined {
+      lists += 1
+      item.status.conditions = lists < 4 ? PENDING : applied
+    }
+    expect(await revokeAmong([item], [...JANE, '-A'], { onList })).toMatchObject({ code: 0, live: ['web'] })
+    expect(lists).toBe(4)
   })
 
   test('stays listed after a revocation that keeps sessions, but not after a lock', async () => {

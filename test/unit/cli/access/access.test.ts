@@ -1,14 +1,10 @@
 /** `mintonce access` on clusters in memory. test/control-plane/access.test.ts compares its grants with real reviews. */
 import { describe, expect, test } from 'vitest'
-import { reviewAccess } from '../../../../src/cli/access/access.ts'
 import { toCsv, toJson } from '../../../../src/cli/access/export.ts'
-import type { Report } from '../../../../src/cli/access/report.ts'
 import { toTable } from '../../../../src/cli/access/table.ts'
-import type { Fetch } from '../../../../src/core/deps.ts'
 import { withKeptAccess } from '../../../../src/core/kept-access.ts'
 import { ENDED_BY_DELETION } from '../../../../src/core/stale-password.ts'
 import { nameBlock } from '../../../../src/credentials/team/block.ts'
-import { serveLists } from '../../../support/in-memory/listed-cluster.ts'
 import type { Anything } from '../../../support/kube.ts'
 import {
   AT,
@@ -26,83 +22,19 @@ import {
   team,
 } from '../../../support/samples/access.ts'
 import { expectLinear } from '../linear.ts'
-
-interface Options extends Partial<Pick<Report, 'namespace' | 'person'>> {
-  /** The URL of `--server`. */
-  readonly url?: string
-  readonly kubectlFlags?: readonly string[]
-  readonly intercept?: (path: string, served: Response) => Response
-}
-
-function review(
-  objects: readonly Anything[],
-  { namespace, person, url, intercept, kubectlFlags = [] }: Options = {},
-) {
-  const serve = serveLists(objects)
-  const fetch: Fetch = async (request) => {
-    const { pathname } = new URL(request.url)
-    const found = await serve(request)
-    const none = { apiVersion: `${GROUP}/v1alpha1`, kind: 'CredentialList', metadata: {}, items: [] }
-    const served = !found.ok && pathname.endsWith('/credentials') ? Response.json(none) : found
-    return intercept?.(pathname, served) ?? served
-  }
-  const mintService = { fetch, group: GROUP, serverCheck: url ? { url, isTunneled: false } : undefined }
-  return reviewAccess({ fetch, mintService, now: () => Date.parse(AT) }, { namespace, person, kubectlFlags })
-}
-
-const reasonsOf = (findings: Report['gaps']) => findings.map(({ reason }) => reason)
-const usersIn = ({ passwords }: Report) => passwords.map(({ username }) => username)
-const subjectsIn = ({ grants }: Report) => [...new Set(grants.map(({ subject }) => subject.name))]
-
-const TEAM = 'orders.analysts'
-const CONTROLLER = 'system:serviceaccount:mintonce:mintonce-logins'
-const mintedBy = (by: string, more: object = {}) => ({
-  history: [{ operation: 'Mint', at: AT, by, ...more }],
-})
-const member = (person: string, status: object = {}) =>
-  credential(
-    'db',
-    `${TEAM}.${person}-1`,
-    { team: TEAM, person, user: `${person}_1` },
-    { ...mintedBy(person), ...status },
-  )
-
-const SPEC = {
-  server: { engine: 'postgresql', adminSecret: 'admin', database: 'app' },
-  accounts: [
-    { name: 'web', role: 'app', memberOf: ['audit'], users: 1, deliverTo: 'shop/orders' },
-    { name: 'contractor', access: 'write', notAfter: '2001-01-01T00:00:00Z' },
-  ],
-  teams: [{ name: 'analysts', access: 'read', maxTTL: '8h', notAfter: '2999-01-01T00:00:00Z' }],
-}
-const ANALYSTS = role('db', 'analysts', minting(TEAM))
-const SCHEDULER = { kind: 'ServiceAccount', namespace: 'kube-system', name: 'generic-garbage-collector' }
-const SYSTEM = binding(undefined, 'system:controller:gc', EVERYTHING, SCHEDULER, {
-  kind: 'User',
-  name: 'mallory',
-})
-SYSTEM.metadata.labels = { 'kubernetes.io/bootstrapping': 'rbac-defaults' }
-const CLUSTER = [
-  accountSet('db', SPEC, {
-    otherUsers: { count: 22, names: ['postgres'] },
-    strayUsers: [{ username: 'old', message: 'lock it' }],
-  }),
-  team('db', TEAM),
-  member('maria', {
-    password: { origin: 'Minted', expiresAt: '2026-03-01T20:00:00Z' },
-    ...mintedBy('maria', { reason: 'INC-2041' }),
-  }),
-  credential('db', 'orders.web', { deliverTo: 'shop/orders' }, mintedBy(CONTROLLER)),
-  credential('db', 'orders.contractor', {}, mintedBy('carl')),
-  login('shop', { namespace: 'db', names: ['orders.web'] }),
-  block('db', { person: 'li', by: 'sam', at: AT, reason: 'left' }),
-  EVERYTHING,
-  ANALYSTS,
-  SYSTEM,
-  binding('db', 'analysts', ANALYSTS, { kind: 'Group', name: 'analysts' }),
-  binding('shop', 'owners', EVERYTHING, { kind: 'User', name: 'olga' }),
-  binding('elsewhere', 'owners', EVERYTHING, { kind: 'User', name: 'eve' }),
-]
+import {
+  CLUSTER,
+  member,
+  mintedBy,
+  type Options,
+  reasonsOf,
+  review,
+  SCHEDULER,
+  SPEC,
+  subjectsIn,
+  TEAM,
+  usersIn,
+} from './cluster.ts'
 
 test('the table answers the four questions, and groups the components of Kubernetes', async () => {
   const [table] = toTable(await review(CLUSTER, { namespace: 'db' })).split('This report lists only')
@@ -239,6 +171,11 @@ describe('passwords', () => {
     expect(passwords.map((each) => each.state)).toEqual(state ? [state] : [])
   })
 
+  test('one that its Secret does not have may expire', async () => {
+    const lost = credential('db', 'orders.a', {}, { password: { origin: 'NotIssued', setElsewhere: true } })
+    expect(toTable(await review([lost]))).toMatch(/ db\/orders\.a +a +- +unknown /)
+  })
+
   test('a revoked plaintext account still has one', async () => {
     expect(usersIn(await review([credential('db', 'orders.a', { format: 'plaintext' }, revoked)]))).toEqual([
       'a',
@@ -279,49 +216,6 @@ describe('passwords', () => {
     const conditions = [{ ...applied('True', 'Applied')[0], message: withKeptAccess('applied', 'owner') }]
     const { passwords } = await review([accountSet('db'), credential('db', 'orders.a', {}, { conditions })])
     expect(passwords).toMatchObject([{ state: 'Works', access: 'owner' }])
-  })
-})
-
-describe('sessions that may remain', () => {
-  const revoked = (by: string, more: object = {}) => ({
-    password: { origin: 'Revoked', at: AT },
-    ...mintedBy(by),
-    ...more,
-  })
-  const ENDED = [
-    accountSet('db', SPEC),
-    ...['maria', 'joe'].map((person) => member(person, revoked(person, { keepsSessions: true }))),
-    credential('db', 'billing.a', {}, revoked('maria', { hasUnlistedReplicas: true })),
-    credential('db', 'clean.a', {}, revoked('maria')),
-    ...['db', 'web'].map((namespace) =>
-      credential(namespace, 'cache', { accountSet: undefined }, revoked('maria')),
-    ),
-  ]
-
-  test('a full report names each setup once', async () => {
-    const { passwords, sessions, warnings, notes } = await review(ENDED)
-    expect([passwords, sessions, warnings]).toEqual([[], [], []])
-    expect(notes.filter((note) => note.startsWith('Sessions'))).toEqual([
-      expect.stringMatching(/AccountSet db\/orders .*maria-1.*joe-1.*allowOpenSessions/),
-      expect.stringMatching(/AccountSet db\/billing .*spec\.server\.replicas/),
-      expect.stringMatching(/outside an AccountSet \(db\/cache, web\/cache\)/),
-    ])
-  })
-
-  test('a report on one person lists each of their accounts, in every format', async () => {
-    const report = await review(ENDED, { person: 'maria' })
-    expect(report.passwords).toEqual([])
-    expect(report.sessions).toMatchObject(
-      ['SessionsKept', 'UnlistedReplicas', 'SessionsNotManaged', 'SessionsNotManaged'].map((cause) => ({
-        state: 'Ended',
-        cause,
-        endedAt: AT,
-      })),
-    )
-    expect(toTable(report)).toMatch(
-      /^Whose sessions may remain:\n.*\nmaria +db\/orders\.analysts +maria_1 +read /m,
-    )
-    expect(toCsv(report).match(/^"Session"/gm)).toHaveLength(4)
   })
 })
 
@@ -413,6 +307,7 @@ describe("an application's namespace", () => {
       otherUsers: [],
       warnings: [],
     })
+    expect(report.notes[0]).toContain('review the namespace of its accounts')
     expect(subjectsIn(report)).toEqual(['dba', 'olga', SCHEDULER.name, 'mallory'])
   })
 
@@ -425,87 +320,6 @@ describe("an application's namespace", () => {
     const intercept = (path: string, served: Response) =>
       path.endsWith('/db/credentials') ? new Response('', { status: 500 }) : served
     expect(reasonsOf((await review(CLUSTER, { namespace: 'shop', intercept })).gaps)).toEqual(['ReadFailed'])
-  })
-})
-
-describe('--person', () => {
-  test.each(['maria', 'maria_1'])('%s selects the member, and every group', async (person) => {
-    const own = binding('db', 'own', EVERYTHING, { kind: 'User', name: 'maria' })
-    const report = await review([...CLUSTER, own, block('db', { person: 'maria' })], { person })
-    expect([usersIn(report), subjectsIn(report)]).toEqual([['maria_1'], ['analysts', 'maria']])
-    expect(report).toMatchObject({ blocks: [{ person: 'maria' }], otherUsers: [{ kind: 'Unnamed' }] })
-    expect(report.notes.join()).toContain('who is in a group')
-  })
-
-  test('selects an unmanaged MySQL user without its host', async () => {
-    const set = accountSet('db', {}, { otherUsers: { count: 2, names: ['etl@%', 'etl2@%'] } })
-    expect((await review([set], { person: 'etl' })).otherUsers).toMatchObject([{ username: 'etl@%' }])
-  })
-
-  test('selects the account of an entry by who has minted it', async () => {
-    expect(usersIn(await review(CLUSTER, { person: 'carl' }))).toEqual(['contractor'])
-  })
-
-  test('the username of an application selects everybody who can get that password', async () => {
-    const report = await review(CLUSTER, { person: 'web' })
-    expect(usersIn(report)).toEqual(['web'])
-    expect(subjectsIn(report)).toEqual(expect.arrayContaining(['olga', 'mallory']))
-  })
-
-  test('a database username leads to its owner after the revocation', async () => {
-    const report = await review([member('maria', { password: { origin: 'Revoked' } })], { person: 'maria_1' })
-    expect(report.notes[0]).toMatch(/db\/orders\.analysts\.maria-1, which belongs to maria/)
-  })
-
-  test('a ServiceAccount is only in its own groups', async () => {
-    const groups = ['ci', 'other'].map((name) => ({ kind: 'Group', name: `system:serviceaccounts:${name}` }))
-    const person = 'system:serviceaccount:ci:deploy'
-    const report = await review([...CLUSTER, binding('db', 'ci', ANALYSTS, ...groups)], { person })
-    expect(subjectsIn(report)).toEqual(['system:serviceaccounts:ci'])
-  })
-
-  test('names each similar username that has a password, even if the given one is known', async () => {
-    const person = 'maria.lopez@example.org'
-    const { passwords, warnings } = await review(
-      [
-        accountSet('db', SPEC),
-        block('db', { person }),
-        member('Maria.Lopez@Example.org'),
-        member('MARIA.LOPEZ@example.org', { password: { origin: 'Revoked' } }),
-        member('joe@example.org'),
-        credential('db', 'orders.contractor', {}, mintedBy('oidc:maria.lopes@example.org')),
-      ],
-      { person },
-    )
-    expect(passwords).toEqual([])
-    expect(warnings).toMatchObject(
-      ['Maria.Lopez@Example.org', 'oidc:maria.lopes@example.org'].map((subject) => ({
-        reason: 'SimilarName',
-        subject,
-      })),
-    )
-  })
-
-  const foreign = (name: string) => ({
-    otherUsers: { count: 1, orphaned: [{ name, accountSet: 'eu/db/orders' }] },
-  })
-  test.each<[string, object, readonly string[]]>([
-    ['shares the users', { cluster: { isShared: true } }, ['SharedUsers']],
-    [
-      'holds them',
-      { conditions: [{ type: 'Ready', status: 'False', reason: 'OtherCluster' }] },
-      ['NotReady', 'SharedUsers'],
-    ],
-    ['has members of the same team', foreign('maria_analysts_0123abcd@%'), ['ForeignMembers']],
-    ['has members of another team', foreign('maria_support_0123abcd'), []],
-    ['has an application', foreign('web-a'), []],
-  ])('the warnings if another cluster %s', async (_, status, reasons) => {
-    const { warnings } = await review([accountSet('db', SPEC, status)], { person: 'maria' })
-    expect(reasonsOf(warnings)).toEqual(reasons)
-  })
-
-  test('an unknown name gets a suggestion', async () => {
-    expect((await review(CLUSTER, { person: 'marai' })).notes[0]).toMatch(/names marai\. Did you mean maria/)
   })
 })
 
@@ -525,6 +339,15 @@ describe('warnings', () => {
   test('a ConfigMap with the wrong name is not listed as a block', async () => {
     const { blocks, warnings } = await review([block('db', { person: 'li' }, 'li')])
     expect([blocks, reasonsOf(warnings)]).toEqual([[], ['IneffectiveBlock']])
+  })
+
+  test('the users of an AccountSet keep their access levels until the operator has seen its change', async () => {
+    const warningsAt = async (generation: number) => {
+      const set = accountSet('db')
+      return (await review([{ ...set, metadata: { ...set.metadata, generation } }])).warnings
+    }
+    expect(await warningsAt(1)).toEqual([])
+    expect(await warningsAt(2)).toMatchObject([{ message: expect.stringContaining('other access levels') }])
   })
 
   test('an AccountSet that is not ready may have an old list of users', async () => {
