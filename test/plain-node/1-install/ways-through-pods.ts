@@ -6,6 +6,7 @@ import { IMAGES } from '../../support/node/images.ts'
 import { succeed } from '../../support/processes/command.ts'
 import { binding, role } from '../../support/samples/access.ts'
 
+const PRINT = 'echo "$DATABASE_URL"'
 const LABELS = { app: 'other' }
 
 /** A pod that prints the Login's URI. It could send it anywhere, so the tests read its log as the administrator. */
@@ -15,7 +16,7 @@ const PRINTING = {
     {
       name: 'other',
       image: IMAGES.plainPostgres18,
-      command: ['sh', '-c', 'printenv DATABASE_URL; sleep 600'],
+      command: ['sh', '-c', `${PRINT}; sleep 600`],
       env: [{ name: 'DATABASE_URL', valueFrom: { secretKeyRef: { name: 'orders', key: 'uri' } } }],
     },
   ],
@@ -59,7 +60,7 @@ export function testWaysThroughPods(psql: (uri: string) => Promise<string>): voi
     )
     const uri = await retry(async () => {
       const [pod] = (await kubectl(`${as} get pods -l app=orders -o name`)).split('\n')
-      return kubectl(`${as} exec ${pod} -- printenv DATABASE_URL`)
+      return kubectl(`${as} exec ${pod} -- sh -c`, PRINT)
     })
     await expectNamed('executor', 'pods/exec', uri)
   })
