@@ -199,15 +199,22 @@ function judgeSessions(credential: Credential, ended: Finding): Finding {
       'SessionsNotManaged',
       'only an AccountSet terminates sessions: see "Open sessions" in docs/operations/leaked-passwords.md',
     ]
-  return findKeptSessions(credential.status) ?? (isOnlyRetired(credential) ? RETIRED : ended)
+  const kept = findKeptSessions(credential.status)
+  if (kept) return kept
+  // MySQL and MariaDB cannot tell a replica from another reader of the binary log, so only the message has that doubt.
+  if (findApplied(credential)?.message.includes(UNLISTED_REPLICAS)) return UNLISTED
+  return isOnlyRetired(credential) ? RETIRED : ended
 }
 
 function findKeptSessions({ keepsSessions, hasUnlistedReplicas }: SessionFacts): Finding | undefined {
   if (keepsSessions) return ['SessionsKept', SESSIONS_STAY]
-  return hasUnlistedReplicas && ['UnlistedReplicas', NOT_EVERY_SERVER]
+  return hasUnlistedReplicas && UNLISTED
 }
 
-const NOT_EVERY_SERVER = `the revocation does not reach every server. ${UNLISTED_REPLICAS}`
+const UNLISTED: Finding = [
+  'UnlistedReplicas',
+  `the revocation does not reach every server. ${UNLISTED_REPLICAS}`,
+]
 
 const RETIRED: Finding = [
   'SessionsKept',

@@ -4,7 +4,7 @@
  */
 import { writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
-import { afterAll, beforeAll, describe, expect, test } from 'vitest'
+import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest'
 import type { Permission, Report } from '../../src/cli/access/report.ts'
 import { toTimestamp } from '../../src/core/text.ts'
 import { GROUP } from '../support/control-plane/aggregated.ts'
@@ -306,6 +306,25 @@ test("an application's namespace shows its Login, with the access level of a rem
   const listCart = async () =>
     (await review('-n shop')).passwords.filter(({ login }) => login === 'shop/cart')
   await expect.poll(listCart, SOON).toMatchObject([{ namespace: 'db', state: 'Works', access: 'role app' }])
+})
+
+test('a session may remain on an unlisted MariaDB replica', async ({ onTestFinished }) => {
+  const server = company.servers[1] ?? expect.unreachable('no MariaDB')
+  const replica = await server.startReplica()
+  onTestFinished(replica.stop)
+  const other = await company.openSite(server, 'copied')
+  await other.createSet({ accounts: [], teams: [{ name: 'analysts', maxTTL: '8h' }] })
+  const { username, password } = await other.mint('member', maria, 'orders.analysts')
+  const session = await vi.waitFor(() => server.connect(username, password, { port: replica.port }), SOON)
+  onTestFinished(session.close)
+
+  const { code, stderr } = await maria('kubectl revoke -n copied orders.analysts --wait=90s')
+  expect([code, stderr]).toEqual([0, expect.stringContaining('Sessions may survive on a replica')])
+  await session.query('SELECT 1')
+  expect(await review('-n copied --person maria@example.org')).toMatchObject({
+    passwords: [],
+    sessions: [{ username, cause: 'UnlistedReplicas' }],
+  })
 })
 
 // This test is the last, because it stops the operator.

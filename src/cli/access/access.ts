@@ -2,6 +2,7 @@
 import type { Fetch } from '../../core/deps.ts'
 import { collect, finding } from '../../core/finding.ts'
 import { shellWord, toTimestamp } from '../../core/text.ts'
+import { findUnreplaced } from '../../kubectl/revoke-all/replaced.ts'
 import { createClusterReader } from '../shared/cluster/reader.ts'
 import type { MintService } from './credentials.ts'
 import {
@@ -18,7 +19,7 @@ import {
 import { listEndDates, listEntries, listOthers } from './entries.ts'
 import { listGrants } from './grants.ts'
 import { readInventory } from './inventory.ts'
-import { listPasswords } from './passwords.ts'
+import { listPasswords, listReplaced } from './passwords.ts'
 import { selectPerson } from './person.ts'
 import type { ListedBlock, Report } from './report.ts'
 import { summarizeSessions } from './sessions.ts'
@@ -104,7 +105,10 @@ export async function reviewAccess(
     ],
   }
   return person === undefined
-    ? summarizeSessions(report, inventory)
+    ? summarizeSessions(
+        { ...report, passwords: [...passwords, ...listReplaced(findUnreplaced(credentials), passwords)] },
+        inventory,
+      )
     : selectPerson(report, inventory, person, at)
 }
 

@@ -7,6 +7,7 @@ import { readPages } from '../../client/pages.ts'
 import { forEachLimited } from '../../core/concurrency.ts'
 import type { Fetch } from '../../core/deps.ts'
 import { KUBE_ORIGIN } from '../../k8s/send.ts'
+import { isUnapplied } from '../../kubectl/wait.ts'
 import { ReadError } from '../shared/cluster/reader.ts'
 
 export interface MintService {
@@ -102,12 +103,14 @@ async function list(
   throw new ReadError(`cannot ${permission}: ${failure.message}`, status, permission)
 }
 
-/** Drops the CA certificates, and the history before the current password. They are most of a Credential's size. */
-function trim(
-  { metadata, spec: { tls: _tls, tunnel: _tunnel, ...spec }, status }: Credential,
-  keepsHistory: boolean,
-): Credential {
-  if (keepsHistory) return { metadata, spec, status }
+/** Drops the CA certificates, and the history before an applied password. They are most of a Credential's size. */
+function trim(credential: Credential, keepsHistory: boolean): Credential {
+  const {
+    metadata,
+    spec: { tls: _tls, tunnel: _tunnel, ...spec },
+    status,
+  } = credential
+  if (keepsHistory || isUnapplied(credential)) return { metadata, spec, status }
   const current = status.history.findIndex(({ operation }) => operation !== 'Revoke')
   return { metadata, spec, status: { ...status, history: status.history.slice(0, Math.max(current, 0) + 1) } }
 }

@@ -77,6 +77,7 @@ export function selectPerson(report: Report, accounts: Accounts, name: string, n
       name,
       earlier.flatMap(({ unknown }) => unknown),
     ),
+    ...noteUnknownHolders(report.passwords.filter((each) => !isOwn(each))),
     ...noteOpenSetups(accounts.sets),
     ...(grants.some(({ subject }) => mayContain(subject, name)) ? [GROUPS_NOTE] : []),
   ]
@@ -143,6 +144,13 @@ function targetsOf({ sets, logins }: Accounts, credentials: readonly Credential[
 
 const describeUser = ({ metadata, spec }: Credential): string =>
   `${spec.user} is the database user of the Credential ${fullName(metadata)}${spec.person ? `, which belongs to ${spec.person}` : ''}.`
+
+function noteUnknownHolders(passwords: readonly Password[]): readonly string[] {
+  const names = passwords.filter(({ cause, person }) => cause === 'SetElsewhere' && !person).map(nameOf)
+  return names.length === 0
+    ? []
+    : [`Nothing shows who has the password of ${shortList(names, 3)}. Revoke it by name.`]
+}
 
 function noteCutHistories(name: string, credentials: readonly Credential[]): readonly string[] {
   const names = [...new Set(credentials.map(({ metadata }) => fullName(metadata)))]

@@ -38,5 +38,5 @@ function explainOpenSetup({ spec: { server }, status }: AccountSet): string | un
   const rows = [...(status?.users ?? []), ...(status?.teams ?? [])]
   if (server.allowOpenSessions && (rows.length === 0 || rows.some(({ keepsSessions }) => keepsSessions)))
     return 'See allowOpenSessions in docs/databases/admin-user.md'
-  return server.engine === 'postgresql' && status?.replicas?.unlisted ? UNLISTED_REPLICAS : undefined
+  return status?.replicas?.unlisted ? UNLISTED_REPLICAS : undefined
 }

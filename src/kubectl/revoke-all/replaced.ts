@@ -34,6 +34,14 @@ export function findReplaced(
   }
 }
 
+/** Finds the passwords that may still work, because somebody else's mint has replaced them only in the Secret. */
+export const findUnreplaced = (listed: readonly Credential[]): readonly Replaced[] =>
+  listed.filter(isUnapplied).flatMap((credential) => {
+    const [last, ...earlier] = sinceLastRevoke(credential)
+    const [mint] = earlier
+    return mint?.operation === 'Mint' && mint.by !== last?.by ? { credential, mint } : []
+  })
+
 /**
  * Returns the history entries since the last revocation, for an account that somebody may still use. If that account is
  * revoked, its newest revocations have therefore not ended everything, and do not count.

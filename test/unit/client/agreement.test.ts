@@ -27,6 +27,7 @@ interface Situation {
   /** More fields of the team's status. */
   readonly team?: object
   readonly replicas?: object
+  readonly engine?: string
   readonly secondsSinceEndDate?: number
   readonly deletion?: 'locked' | 'unnoticed'
 }
@@ -36,6 +37,7 @@ async function arrange({
   listedIn = [],
   team,
   replicas,
+  engine = 'postgresql',
   secondsSinceEndDate,
   deletion,
 }: Situation) {
@@ -49,7 +51,7 @@ async function arrange({
   cluster.caller = 'auditor'
 
   const notAfter = secondsSinceEndDate && toTimestamp(Date.now() - secondsSinceEndDate * 1000)
-  const spec = { server: { engine: 'postgresql' }, teams: [{ name: 'analysts', notAfter }] }
+  const spec = { server: { engine }, teams: [{ name: 'analysts', notAfter }] }
   if (!deletion)
     await admin.create(SETS, { apiVersion: DELIVERY, kind: 'AccountSet', metadata: { name: 'orders' }, spec })
   if (deletion === 'locked')
@@ -107,6 +109,11 @@ test.each<[string, Situation, keyof typeof ANSWERS, string?]>([
   ['a revocation while the operator is down', REVOKED, 'MayWork'],
   ['allowOpenSessions', { ...REVOKED, ...APPLIED, team: { keepsSessions: true } }, 'Ended MayRemain'],
   ['an unlisted standby', { ...REVOKED, ...APPLIED, replicas: { unlisted: 1 } }, 'Ended MayRemain'],
+  [
+    'an unlisted MySQL replica',
+    { ...REVOKED, ...APPLIED, replicas: { unlisted: 1 }, engine: 'mysql' },
+    'Ended MayRemain',
+  ],
   ['an unchecked replica', { ...REVOKED, ...UNCHECKED }, 'MayWork'],
   ['a normal expiry', { ...APPLIED, secondsSinceEndDate: 5 }, 'MayWork'],
   ['an overdue password', { ...APPLIED, secondsSinceEndDate: 3600 }, 'MayWork', 'Overdue'],
@@ -133,5 +140,7 @@ test.each<[string, Situation, keyof typeof ANSWERS, string?]>([
     findings: finding ? [finding] : [],
     ui: [expect.stringMatching(ui)],
   })
-  if (situation.isRevoked) expect(await revoke('--person=jane', '--wait=1ms')).toBe(person)
+  // On MySQL, the replica may be another reader of the binary log, so the command only warns.
+  const code = situation.engine === 'mysql' ? 0 : person
+  if (situation.isRevoked) expect(await revoke('--person=jane', '--wait=1ms')).toBe(code)
 })

@@ -37,7 +37,7 @@ export interface Locked {
   readonly open: readonly OpenUser[]
   /** Why a user that must be locked is still open. */
   readonly whyOpen: string | undefined
-  /** Whether a session of a locked user may survive, because of `allowOpenSessions` or an unlisted standby. */
+  /** Whether a session of a locked user may survive, because of `allowOpenSessions` or an unlisted replica. */
   readonly mayKeepSessions: boolean
 }
 
@@ -85,10 +85,8 @@ export async function lockUsers(
   const open = after.openUsers ?? []
   const stillOpen = new Set(open.map(({ username }) => username))
   const left = open.find(isDue)?.username
-  // On MySQL and MariaDB, the count includes other readers of the binary log.
-  const hasUnlisted = set.spec.server.engine === 'postgresql' && after.replicas?.unlisted !== undefined
   return {
-    mayKeepSessions: keepsSessions || hasUnlisted,
+    mayKeepSessions: keepsSessions || after.replicas?.unlisted !== undefined,
     usernames: due.map(({ username }) => username).filter((username) => !stillOpen.has(username)),
     open,
     whyOpen:

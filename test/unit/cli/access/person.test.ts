@@ -63,6 +63,22 @@ describe('--person', () => {
       })
     })
 
+    test('is in the full report until then, unless they have replaced it themselves', async () => {
+      async function holders(history: readonly object[], conditions: object) {
+        const { passwords } = await review([credential('db', 'orders.vendor', {}, { history, conditions })])
+        return passwords.map(({ mintedBy, state }) => `${mintedBy} ${state}`)
+      }
+      const PENDING = applied('False', 'Pending')
+      expect(await holders([OF_BOB, OF_EVE], PENDING)).toEqual(['bob MayWork', 'eve MayWork'])
+      expect(await holders([OF_BOB, OF_BOB], PENDING)).toEqual(['bob MayWork'])
+      expect(await holders([OF_BOB, OF_EVE], applied('True', 'Applied'))).toEqual(['bob Works'])
+    })
+
+    test('may have the password whose Secret was deleted', async () => {
+      const { notes } = await reviewEve([], { password: { origin: 'NotIssued', setElsewhere: true } })
+      expect(notes).toContainEqual(expect.stringContaining('who has the password of db/orders.vendor'))
+    })
+
     test('has neither after a revocation, and is not suggested as another name', async () => {
       const report = await reviewEve([OF_BOB, { operation: 'Revoke', at: AT, by: 'sam' }, OF_EVE])
       expect([report.passwords, report.sessions]).toEqual([[], []])
@@ -170,7 +186,7 @@ describe('sessions that may remain', () => {
     ['allowOpenSessions and an entry', OPEN, { users: [{ credential: 'orders.a', keepsSessions: true }] }, 1],
     ['an admin user that does not need allowOpenSessions', OPEN, { users: [{ credential: 'orders.a' }] }, 0],
     ['an unlisted standby', {}, UNLISTED, 1],
-    ['another reader of the binary log', { server: { ...SPEC.server, engine: 'mysql' } }, UNLISTED, 0],
+    ['an unlisted MySQL replica', { server: { ...SPEC.server, engine: 'mysql' } }, UNLISTED, 1],
     ['the defaults', {}, {}, 0],
   ])('the sessions of removed accounts, with %s', async (_, spec, status, count) => {
     for (const options of [{}, { person: 'maria' }]) {
