@@ -54,7 +54,7 @@ export const LAYERS: Readonly<Record<string, string>> = {
   // Callers of the mint service's API. They import none of its code.
   client: `core ${API}`,
   ui: 'core client k8s/crds hono hono/*',
-  kubectl: `core client k8s k8s/node-* ${BLOCK} version.ts node:* ws`,
+  kubectl: `core client k8s k8s/crds k8s/node-* ${BLOCK} version.ts node:* ws`,
   'controllers/runtime': `${CONTROLLER} @kubernetes/*`,
   'controllers/logins': `${CONTROLLER} k8s/crds controllers/runtime client engines version.ts @kubernetes/* croner`,
 

@@ -15,10 +15,10 @@ import { urlToHttpOptions } from 'node:url'
 import type { Fetch } from '../core/deps.ts'
 import { markNeverSent } from '../core/error-code.ts'
 
-/** The TLS and DNS options of a connection. `servername` is the hostname or IP address that the certificate must have. */
+/** The TLS, DNS and proxy options of a connection. `servername` is the hostname or IP address that the certificate must have. */
 export type TlsOptions = Pick<
   AgentOptions,
-  'ca' | 'cert' | 'key' | 'passphrase' | 'pfx' | 'servername' | 'rejectUnauthorized' | 'lookup'
+  'ca' | 'cert' | 'key' | 'passphrase' | 'pfx' | 'servername' | 'rejectUnauthorized' | 'lookup' | 'proxyEnv'
 >
 
 export interface HttpsClient {

@@ -47,6 +47,7 @@ interface KubeconfigAccess {
   readonly context: string
   readonly namespace: string
   readonly hasPlugin: boolean
+  readonly hasProxy: boolean
   /** Logs in. The signal stops a credential plugin. */
   readonly credentials: (signal?: AbortSignal) => Promise<Credentials>
   /** Sends a request. It logs in first, unless it is given the credentials. */
@@ -181,12 +182,17 @@ function choose(kubeconfig: KubeConfig, options: KubeconfigOptions) {
   const user: FullUser | null = userName ? kubeconfig.getUser(userName) : { name: 'anonymous' }
   if (user === null) throw new Error(`the kubeconfig has no user ${userName}`)
   const where = `cluster ${cluster.name} of the kubeconfig`
-  if (cluster.proxyUrl)
-    throw new Error(`${where} has a proxy-url, which is not supported: use "kubectl proxy"`)
   const server = cluster.server.includes('://') ? cluster.server : `https://${cluster.server}`
   if (!/^https?:\/\/[^@?#]+$/.test(server) || !URL.canParse(server)) {
     throw new Error(`the server of ${where} must have the form https://HOST:PORT`)
   }
+  if (
+    cluster.proxyUrl &&
+    !(/^https?:/.test(URL.parse(cluster.proxyUrl)?.protocol ?? '') && server.startsWith('https:'))
+  )
+    throw new Error(
+      `the proxy-url of ${where} must be an HTTP proxy for an https:// server: use "kubectl proxy" for others`,
+    )
   // The library accepts plain HTTP, as `kubectl proxy` serves it, only with this flag.
   const skipTLSVerify = cluster.skipTLSVerify || server.startsWith('http:')
   kubeconfig.loadFromClusterAndUser({ ...cluster, server, skipTLSVerify }, user)
@@ -195,12 +201,14 @@ function choose(kubeconfig: KubeConfig, options: KubeconfigOptions) {
     context: name,
     namespace: context.namespace || 'default',
     hasPlugin: user.plugin !== undefined,
+    hasProxy: Boolean(cluster.proxyUrl),
   }
 }
 
 /** Returns the function that logs in. It reuses the result of a credential plugin until that expires. */
 function createLogin(kubeconfig: KubeConfig, { impersonate, mayPrompt = false }: KubeconfigOptions) {
   const user: FullUser | null = kubeconfig.getCurrentUser()
+  const proxyUrl = kubeconfig.getCurrentCluster()?.proxyUrl
   const reject = (why: string): never => {
     throw Object.assign(new Error(`cannot log in as ${user?.name}: ${why}`), { code: 'NO_CREDENTIALS' })
   }
@@ -234,6 +242,7 @@ function createLogin(kubeconfig: KubeConfig, { impersonate, mayPrompt = false }:
         key: pem(key),
         rejectUnauthorized,
         ...(servername && { servername }),
+        ...(proxyUrl && { proxyEnv: { HTTPS_PROXY: proxyUrl } }),
       },
     }
   }
@@ -243,6 +252,7 @@ function createLogin(kubeconfig: KubeConfig, { impersonate, mayPrompt = false }:
 const clusterInfo = (cluster: FullCluster | null, { ca }: RequestOptions) => ({
   server: cluster?.server,
   'tls-server-name': cluster?.tlsServerName,
+  'proxy-url': cluster?.proxyUrl,
   'insecure-skip-tls-verify': (cluster?.skipTLSVerify && cluster.server.startsWith('https:')) || undefined,
   'certificate-authority-data': Buffer.isBuffer(ca) ? ca.toString('base64') : undefined,
   config: cluster?.pluginConfig,

@@ -10,6 +10,7 @@ export interface Args {
   readonly positionals: readonly string[]
   /** The words after `NAME --`. */
   readonly argv: readonly string[]
+  readonly hasWordsAfterDashes: boolean
   /** Whether `--` comes before any name. */
   readonly startsWithDashes: boolean
 }
@@ -37,6 +38,7 @@ export function readArgs(verb: PluginVerb, args: readonly string[]): Args | stri
       values: new Map(texts),
       positionals: positionals.slice(0, positionals.length - argv.length),
       argv,
+      hasWordsAfterDashes: rest.length > 0,
       startsWithDashes: rest.length > 0 && rest.length === positionals.length,
     }
   } catch (error) {

@@ -64,6 +64,10 @@ export const EXIT_MEANINGS: readonly (readonly [ExitCode, string])[] = [
  */
 export const WORTH_RETRYING: readonly ExitCode[] = [EXIT.conflict, EXIT.unknown, EXIT.unavailable]
 
+/** The exit code of a command with several parts is the lowest among their failures. */
+export const combineExitCodes = (codes: readonly number[]): number =>
+  codes.filter((code) => code !== EXIT.done).toSorted((one, other) => one - other)[0] ?? EXIT.done
+
 export const SIGNALS = ['SIGHUP', 'SIGINT', 'SIGQUIT', 'SIGTERM'] as const
 
 /** Returns the exit code that a shell reports for a signal: 128 plus its number. */

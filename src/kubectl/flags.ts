@@ -155,6 +155,8 @@ const revokeFlags: readonly Flag[] = [
   { name: 'block', help: 'with --person, also keep that user from minting in teams' },
   { name: 'all-namespaces', short: 'A', help: 'with --person, search all namespaces' },
   { name: 'everyone', help: 'revoke the passwords of all members of the team NAME, not only your own' },
+  { name: 'account-set', value: 'NAME', help: 'revoke every account of this AccountSet (replaces NAME)' },
+  { name: 'force', help: 'with --account-set, also lock out Logins and adopted users' },
 ]
 
 /** Returns the flags of a plugin, in the order of its help. */

@@ -126,10 +126,12 @@ Revoke the password of an account.
 The password is replaced with a random one that is never displayed. To restore access, mint a new password.
 
 Usage:
-  kubectl revoke NAME [options]
+  kubectl revoke NAME... [options]
   kubectl revoke --person USER [--block] [options]
   kubectl revoke --everyone TEAM [options]
+  kubectl revoke --account-set NAME [--force] [options]
 
+  A name can have the form NAMESPACE/NAME.
   Flags must follow "revoke", because kubectl does not accept flags before a plugin name.
 
 Examples:
@@ -145,9 +147,11 @@ Examples:
   # Revoke only the parallel password that an earlier step has minted with -o env
   kubectl revoke -n db orders.analysts --id "$DB_PASSWORD_ID"
 
-  # In a script, store every revocation before you wait for any of them
-  for name in orders.web orders.analysts; do kubectl revoke -n db "$name" --wait=0; done
-  for name in orders.web orders.analysts; do kubectl revoke -n db "$name"; done
+  # Revoke several accounts. Every revocation is stored before the plugin waits for any of them
+  kubectl revoke -n db orders.web orders.analysts
+
+  # End every password and session of a database, including those of its applications
+  kubectl revoke -n db --account-set orders --force
 
   # Check that the request would succeed, without changing anything
   kubectl revoke -n db orders.analysts --dry-run=server
@@ -182,17 +186,23 @@ Revoking in a team:
   The name of a team refers to your own account in it. If you have none, may list Credentials, and other
   members have passwords, the plugin exits with code 4. Use --everyone to revoke those.
 
-Using --person or --everyone:
+Using --person, --everyone or --account-set:
   These flags require permission to list Credentials. If a revocation fails, the plugin continues with the
   remaining passwords, reports each one that might still be valid, and exits with the lowest exit code among
-  the failures. If no Credential refers to the person or team, it exits with code 4.
+  the failures, as it does for several names. If no Credential refers to the person, team or AccountSet, it
+  exits with code 4.
+
+  --account-set covers every entry, team member and slot, even those that were never minted. If that would
+  lock out a Login or the clients of an adopted user, the plugin lists them and exits with code 2, unless you
+  add --force. If you may get the AccountSet, it also names the users that it cannot revoke.
 
   If someone else has replaced a password that the person minted, --person warns that the person might still
   have an open session.
 
   Accounts that are already revoked are revoked again, in case a user was unlocked manually. Passwords that
   are minted during the wait are revoked too. If a member's Secret was deleted, the plugin also waits until
-  the operator has locked that user. With --wait=0, it does none of this.
+  the operator has locked that user. With --wait=0, it does none of this, except that --account-set still
+  repeats the revocations.
 
 Using --block:
   A person can mint again for as long as their token or certificate carries the group of a team. --block first

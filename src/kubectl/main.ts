@@ -1,6 +1,6 @@
 /**
  * Connects the plugins and their completion to the process: its arguments, output, signals and exit code. The four
- * `kubectl-*.ts` entry points call it.
+ * `kubectl-*.ts` entry points call it, and so does `mintonce`.
  */
 import { fstatSync, statSync, writeSync } from 'node:fs'
 import { codeOf } from '../core/error-code.ts'
@@ -12,11 +12,11 @@ import { run } from './run.ts'
 
 const COMPLETION_TIMEOUT_MS = 3000
 
-export async function main(verb: PluginVerb): Promise<void> {
+export async function main(verb: PluginVerb, args: readonly string[] = process.argv.slice(2)): Promise<void> {
   // The write's callback reports errors. Without a listener, the process would crash first.
   process.stdout.on('error', () => undefined)
   process.stderr.on('error', () => undefined)
-  process.exitCode = await run(verb, process.argv.slice(2), {
+  process.exitCode = await run(verb, args, {
     env: process.env,
     open: (flags, needsProxy, options) =>
       openKubectlOrDirect(flags, options?.isUnattended ? undefined : showPrompt, needsProxy),

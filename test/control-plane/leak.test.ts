@@ -408,7 +408,7 @@ describe.each(SERVERS)('on $engine', (kind) => {
   }
 
   testOnce('without the operator, the recipes for a Login and for people store every revocation', () =>
-    storeWithoutOperator('#leak-login-by-hand', '#revocation-several'),
+    storeWithoutOperator('#leak-login-by-hand', '#leak-person', '#leak-member'),
   )
 
   testOnce('without the operator, the recipe for admin credentials stores every revocation', () =>
@@ -581,5 +581,6 @@ describe.each(SERVERS)('on $engine', (kind) => {
 })
 
 test('every command on both pages was run', () => {
-  expect([...page.left(), ...adminPage.left()]).toEqual([])
+  // whole-database.test.ts runs that block.
+  expect([...page.left(), ...adminPage.left()]).toEqual(['#leak-database'])
 })

@@ -3,7 +3,15 @@ import { Option, type Command as Parser } from 'commander'
 import type { GivenServer } from '../../kubectl/server/options.ts'
 import type { ClusterOptions } from '../shared/cluster/connect.ts'
 import { addServerOptions, serverOf } from './server.ts'
-import { addClusterCommand, clusterOf, label, type OnParsed, outputOption, textThat } from './shared.ts'
+import {
+  addClusterCommand,
+  addImpersonation,
+  clusterOf,
+  label,
+  type OnParsed,
+  outputOption,
+  textThat,
+} from './shared.ts'
 
 export interface AccessCommand {
   readonly is: 'access'
@@ -31,7 +39,7 @@ export function declareAccess(program: Parser, onParsed: OnParsed<AccessCommand>
     .option('--person <USER>', 'report only on this Kubernetes username or database username', username)
     .addOption(outputOption().choices(['table', 'json', 'csv']))
 
-  addServerOptions(parser).action((flags) =>
+  addServerOptions(addImpersonation(parser)).action((flags) =>
     onParsed({
       is: 'access',
       cluster: clusterOf(flags),

@@ -1,9 +1,16 @@
 /** The flags and help of `mintonce doctor`. */
-import type { Command as Parser } from 'commander'
+import { Option, type Command as Parser } from 'commander'
 import type { GivenServer } from '../../kubectl/server/options.ts'
 import type { ClusterOptions } from '../shared/cluster/connect.ts'
 import { addServerOptions, serverOf } from './server.ts'
-import { addClusterCommand, clusterOf, label, type OnParsed, outputOption } from './shared.ts'
+import {
+  addClusterCommand,
+  addImpersonation,
+  clusterOf,
+  label,
+  type OnParsed,
+  outputOption,
+} from './shared.ts'
 
 export interface DoctorCommand {
   readonly is: 'doctor'
@@ -24,13 +31,16 @@ export function declareDoctor(program: Parser, onParsed: OnParsed<DoctorCommand>
     exitCodes: { 0: 'No errors found', 1: 'Errors found, or the cluster is unreachable' },
   })
     .option('-n, --namespace <NAME>', 'check accounts and Logins only in this namespace', label)
+    .addOption(
+      new Option('-A, --all-namespaces', 'check them in all namespaces (default)').conflicts('namespace'),
+    )
     .option(
       '--production',
       'also fail for the open items of the production checklist, and for checks that a missing permission or status prevents',
     )
     .addOption(outputOption())
 
-  addServerOptions(parser).action((flags) =>
+  addServerOptions(addImpersonation(parser)).action((flags) =>
     onParsed({
       is: 'doctor',
       cluster: clusterOf(flags),

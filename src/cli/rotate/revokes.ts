@@ -29,11 +29,15 @@ export interface Revokes {
  * controller may be minting one. Revoking changes the resource version, which makes that mint request fail. A
  * controller that already holds a password finds it revoked.
  */
-export async function revokeAccounts(services: RotateServices, login: Login): Promise<Revokes> {
+export async function revokeAccounts(
+  services: RotateServices,
+  login: Login,
+  reason: string | undefined,
+): Promise<Revokes> {
   const stored: Revoke[] = []
   const failed: Name[] = []
   for (const account of findAccounts(login)) {
-    const result = await revokeAccount(services, login, account)
+    const result = await revokeAccount(services, login, account, reason)
     if (result === 'failed') failed.push(account)
     else if (result !== 'skipped') stored.push(result)
   }
@@ -56,6 +60,7 @@ async function revokeAccount(
   services: RotateServices,
   login: Login,
   account: Name,
+  reason: string | undefined,
 ): Promise<Revoke | 'skipped' | 'failed'> {
   const { mintonce, print, printError } = services
   const name = fullName(account)
@@ -92,7 +97,7 @@ async function revokeAccount(
 
   // Omit `deliverTo`. With it, the revocation would count as the end of a rotation, which keeps the sessions of a user
   // with two passwords.
-  const answer = await within((signal) => mintonce.revoke(account, { signal }))
+  const answer = await within((signal) => mintonce.revoke(account, { signal, reason }))
   // Drop the notice about the Login, because it recommends the rotation that this command requests next.
   const warnings = answer.warnings.filter(
     (warning) => !answer.ok || reasonOf(warning, answer.value) !== 'LoginLockout',

@@ -17,6 +17,8 @@ export interface RotateOptions {
   readonly isLeaked: boolean
   /** Skips the check for an admin Secret. */
   readonly force: boolean
+  /** Recorded with the revocations of `--leaked`. */
+  readonly reason?: string | undefined
   /** How long to follow the rotation. Set for `--wait` and for `--leaked`. */
   readonly timeoutMs: number | undefined
 }
@@ -47,7 +49,7 @@ async function rotateLogin(
 ): Promise<number> {
   const { isLeaked, timeoutMs } = options
   // Revoke first: after a revocation, the Login controller does not deliver a password until the request changes.
-  const { stored, failed } = isLeaked ? await revokeAccounts(services, login) : NO_REVOKES
+  const { stored, failed } = isLeaked ? await revokeAccounts(services, login, options.reason) : NO_REVOKES
   // Request the rotation without waiting for the engine, so that the application gets a new password even if this
   // command is interrupted.
   const needsRotation = !isLeaked || stored.length > 0

@@ -5,6 +5,8 @@ import { type Exchange, toExchange, toFetch } from '../../client/exchange.ts'
 import type { Fetch } from '../../core/deps.ts'
 import { visible } from '../../core/text.ts'
 import { TIMEOUT_MS } from '../../k8s/client/client.ts'
+import { toImpersonationHeaders } from '../../k8s/node-impersonation.ts'
+import { withoutImpersonation } from '../../kubectl/impersonation.ts'
 import { openKubectlOrDirect } from '../../kubectl/open.ts'
 import { adviseOnKnative, noticeMissingApi } from '../../kubectl/server/advice.ts'
 import { connectToServer, type Server } from '../../kubectl/server/connect.ts'
@@ -45,10 +47,12 @@ export function readServer(
 export const openServer = (options: ServerOptions, cluster: ClusterOptions): Promise<Server> =>
   connectToServer(options, {
     env: process.env,
+    headers: toImpersonationHeaders(cluster.impersonate),
     cluster: {
       open: (flags, needsProxy) =>
         openKubectlOrDirect(flags, (text) => process.stderr.write(text), needsProxy),
-      flags: toKubectlFlags(cluster),
+      // The impersonated user needs no permission for the gateway.
+      flags: withoutImpersonation(toKubectlFlags(cluster)),
       say: (line) => printError(line.replace(/^error: /, '')),
     },
   })

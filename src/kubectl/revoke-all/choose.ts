@@ -1,12 +1,12 @@
-/** Decides which Credentials `--person` and `--everyone` select. */
+/** Decides which Credentials `--person`, `--everyone` and `--account-set` select. */
 
 import type { Credential } from '../../client/client.ts'
 import { editDistance } from '../../core/edit-distance.ts'
 import { cutBytes } from '../../core/text.ts'
-import type { Subject } from '../command-line.ts'
+import type { Subject } from '../selection.ts'
 
 /**
- * The state of an account's password in relation to the selected person or team.
+ * The state of an account's password in relation to the selected person, team or AccountSet.
  *
  * - `live`: their password may still work.
  * - `revoked`: their password was the last one, and its revocation is stored.
@@ -35,10 +35,11 @@ export function passwordStateOf(credential: Credential, subject: Subject): Passw
 /**
  * Whether a run that waits revokes this account again. `Applied` may predate a manual unlock, and only a new revocation makes
  * the operator check. A Login's account is exempt: it can share its user with the application, whose sessions would be
- * terminated.
+ * terminated. `--account-set` is meant to do that.
  */
 export const needsRepeat = (credential: Credential, subject: Subject): boolean =>
-  passwordStateOf(credential, subject) === 'revoked' && credential.spec.deliverTo === undefined
+  passwordStateOf(credential, subject) === 'revoked' &&
+  (credential.spec.deliverTo === undefined || 'accountSet' in subject)
 
 /**
  * Orders Credentials for the comparison with another cluster, which needs an account that both have. Accounts that
@@ -58,7 +59,9 @@ export function orderForComparison(listed: readonly Credential[], subject: Subje
 
 function isOwnAccount({ spec }: Credential, subject: Subject): boolean {
   if ('person' in subject) return spec.person === subject.person
-  return spec.team === subject.team && spec.person !== undefined
+  if ('team' in subject) return spec.team === subject.team && spec.person !== undefined
+  // A team's own Credential has no user.
+  return spec.accountSet === subject.accountSet && (spec.team === undefined || spec.person !== undefined)
 }
 
 function mintedLast(credential: Credential, person: string): boolean {

@@ -1,4 +1,4 @@
-/** The calls and the output of `--person` and `--everyone`. */
+/** The calls and the output of `--person`, `--everyone` and `--account-set`. */
 import type { Credential, Issued } from '../../client/client.ts'
 import { ifUnchanged } from '../../client/guard.ts'
 import { visible } from '../../core/text.ts'
@@ -40,8 +40,10 @@ export function createContext(
     if (!said.has(line)) io.say(visible(line))
     said.add(line)
   }
+  // `--account-set` ends with its own advice on each Login.
+  const hiddenNotices = 'accountSet' in search.subject ? (['LoginLockout'] as const) : []
   const callsFor = (address: { namespace: string; name: string }) =>
-    createCalls({ ...address, verb: 'revoke', group, dryRun }, mintService, say)
+    createCalls({ ...address, verb: 'revoke', group, dryRun }, mintService, say, hiddenNotices)
   return {
     search,
     say,

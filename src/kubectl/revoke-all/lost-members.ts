@@ -4,9 +4,9 @@
  */
 import type { Credential } from '../../client/client.ts'
 import { judgeKeptSessions } from '../../client/verdict.ts'
-import type { Subject } from '../command-line.ts'
 import { EXIT } from '../exit-codes.ts'
 import { judgeSurvivors } from '../outcome.ts'
+import type { Subject } from '../selection.ts'
 import { ASK_DOCTOR, isUnapplied } from '../wait.ts'
 import type { Confirmation } from './confirm.ts'
 import { type Context, listWhile } from './context.ts'
@@ -16,7 +16,7 @@ interface Team {
   readonly credential: Credential
   /** The number of member accounts that still have a Secret. */
   readonly members: number
-  /** Whether `--everyone` names this team. */
+  /** Whether `--everyone` or `--account-set` selects this team. */
   readonly isNamed: boolean
 }
 
@@ -57,9 +57,12 @@ function findTeams(listed: readonly Credential[], subject: Subject): Team[] {
     listed.filter((each) => !isTeam(each)),
     ({ metadata, spec }) => `${metadata.namespace}/${spec.team}`,
   )
-  const isNamed = 'team' in subject
+  const isNamed = !('person' in subject)
+  const isSelected = ({ spec }: Credential) =>
+    'person' in subject ||
+    ('team' in subject ? spec.team === subject.team : spec.accountSet === subject.accountSet)
   return listed
-    .filter((each) => isTeam(each) && (!isNamed || each.spec.team === subject.team))
+    .filter((each) => isTeam(each) && isSelected(each))
     .map((credential) => ({ credential, members: byTeam.get(fullName(credential))?.length ?? 0, isNamed }))
 }
 

@@ -1,4 +1,4 @@
-/** The messages of `--person` and `--everyone`: why Credentials were not revoked, and the final summary. */
+/** The messages of `--person`, `--everyone` and `--account-set`: why Credentials were not revoked, and the final summary. */
 import type { Credential } from '../../client/client.ts'
 import { judgeAmong, mayLogIn, type Verdict } from '../../client/verdict.ts'
 import { shellWord } from '../../core/text.ts'
@@ -14,18 +14,28 @@ const MAX_SUGGESTIONS = 5
 
 export const fullName = ({ metadata }: Credential): string => `${metadata.namespace}/${metadata.name}`
 
-export const describeSubject = ({ subject }: Search): string =>
-  'person' in subject ? shellWord(subject.person) : `the team ${subject.team}`
+export function describeSubject({ subject }: Search): string {
+  if ('person' in subject) return shellWord(subject.person)
+  return 'team' in subject ? `the team ${subject.team}` : `the AccountSet ${subject.accountSet}`
+}
 
 export const describePlace = ({ allNamespaces, namespace }: Search): string =>
   allNamespaces ? 'in any namespace' : `in the namespace ${namespace}`
 
 /**
- * Returns an error message if no listed Credential names the person or the team, and otherwise undefined. A typing
+ * Returns an error message if no listed Credential names the subject, and otherwise undefined. A typing
  * error must not look like success.
  */
 export function explainUnknownName(search: Search, listed: readonly Credential[]): string[] | undefined {
   const { subject, allNamespaces } = search
+  if ('accountSet' in subject) {
+    const sets = [...new Set(listed.flatMap(({ spec }) => spec.accountSet ?? []))]
+    if (sets.includes(subject.accountSet)) return undefined
+    return [
+      `error: no credential ${describePlace(search)} belongs to ${describeSubject(search)}. Nothing was revoked`,
+      ...suggest(findNearNames(subject.accountSet.split('.')[0] ?? '', sets)),
+    ]
+  }
   if ('team' in subject) {
     const teams = [...new Set(listed.flatMap(({ spec }) => spec.team ?? []))]
     if (teams.includes(subject.team)) return undefined
@@ -82,7 +92,7 @@ export const explainDelivered = ({ spec }: Credential): string =>
 /** Returns the error message for a person or a team that mints again after each revocation. */
 export const explainNewPasswords = (search: Search): string[] => [
   'it was minted while this command ran',
-  `New passwords keep appearing. Remove the permission to mint from ${describeSubject(search)}, and then run this command again.`,
+  `New passwords keep appearing. Remove the permission to mint ${'accountSet' in search.subject ? 'in' : 'from'} ${describeSubject(search)}, and then run this command again.`,
 ]
 
 export const warnOfLogin = (credential: Credential): string =>

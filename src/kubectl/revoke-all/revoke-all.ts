@@ -1,4 +1,4 @@
-/** `kubectl revoke --person` and `--everyone`: lists the Credentials, and revokes each that matches under its own name. */
+/** `kubectl revoke --person`, `--everyone` and `--account-set`: lists the Credentials, and revokes each that matches under its own name. */
 
 import { lacksAccountSet } from '../../client/applied.ts'
 import type { Credential } from '../../client/client.ts'
@@ -6,11 +6,12 @@ import { judgeAmong, mayHaveAccess } from '../../client/verdict.ts'
 import { sleep } from '../../core/time-limit.ts'
 import { BLOCK_SETTLES_MS } from '../../credentials/team/block.ts'
 import type { Connection } from '../connection.ts'
-import { EXIT, type ExitCode } from '../exit-codes.ts'
+import { combineExitCodes, EXIT, type ExitCode } from '../exit-codes.ts'
 import type { Io } from '../io.ts'
 import { adviseOnOpenSessions, adviseOnPoolers } from '../open-sessions.ts'
 import { WHAT_NEXT } from '../output.ts'
 import { isUnapplied } from '../wait.ts'
+import { adviseAfterAccountSet, explainLockouts } from './account-set.ts'
 import { blockPerson } from './block.ts'
 import { needsRepeat, orderForComparison, passwordStateOf } from './choose.ts'
 import { awaitEngines, firstLineOf, judgeWithoutWait, reportBlockers } from './confirm.ts'
@@ -30,7 +31,7 @@ import { createProgress, type Progress, revokeInRounds } from './rounds.ts'
 import { awaitReplacements, warnOfSessions } from './sessions.ts'
 
 /**
- * Revokes the passwords of a person or a team, and returns the exit code. After several failures, that is the lowest of
+ * Revokes the passwords of a person, a team or an AccountSet, and returns the exit code. After several failures, that is the lowest of
  * their codes. It throws a KubectlError only before any change.
  */
 export async function revokeAll(search: Search, connection: Connection, io: Io): Promise<number> {
@@ -49,6 +50,9 @@ export async function revokeAll(search: Search, connection: Connection, io: Io):
   // Check the cluster even if nothing matches, because that result would be about the wrong cluster too.
   const doubt = await namedCluster?.check(async () => orderForComparison(listed.value, subject))
   if (doubt) say(doubt)
+  const lockouts = explainLockouts(search, listed.value)
+  for (const line of lockouts) say(line)
+  if (lockouts.length > 0) return EXIT.usage
 
   const cancelWarning = dryRun
     ? undefined
@@ -60,7 +64,8 @@ export async function revokeAll(search: Search, connection: Connection, io: Io):
   cancelWarning?.()
   if ('person' in subject)
     for (const line of await adviseOnBlock(subject.person, listed.value, search, connection)) say(line)
-  return [...codes, ...exits].toSorted((one, other) => one - other)[0] ?? EXIT.done
+  for (const line of await adviseAfterAccountSet(search, listed.value, connection)) say(line)
+  return combineExitCodes([...codes, ...exits])
 }
 
 /** Whether the name is that of a team member's database user. Blocking it would leave the member free to mint. */
@@ -145,7 +150,12 @@ async function revokeAndConfirm(first: readonly Credential[], context: Context) 
     ? await awaitEngines({ progress, earlier, until, revokeListed }, context)
     : judgeWithoutWait(progress, earlier, judge, context)
   const ofReplaced = await awaitReplacements(first, until, context)
-  if (!waitMs && revokedBefore.some((each) => needsRepeat(each, subject) && !isUnfinished(each)))
+  if (
+    !waitMs &&
+    revokedBefore.some(
+      (each) => needsRepeat(each, subject) && !isUnfinished(each) && !repeated.has(fullName(each)),
+    )
+  )
     say(SUGGEST_WAIT)
   const hasWarned = result.hasWarned || lost.hasWarned || hasDoubts || context.hasServerWarned()
   return { ...result, exits: [...result.exits, ...lost.exits, ...ofReplaced], progress, hasWarned }
@@ -159,7 +169,8 @@ function reportFailures({ failed }: Progress, { say }: Context): void {
 
 function adviceAfter(progress: Progress, { search, hasServerWarned }: Context): string[] {
   const revoked = [...progress.revoked.values()]
-  const advice = revoked.filter(({ spec }) => spec.deliverTo).map(warnOfLogin)
+  const advice =
+    'accountSet' in search.subject ? [] : revoked.filter(({ spec }) => spec.deliverTo).map(warnOfLogin)
   // After a wait, each engine's own report takes the place of these lines.
   if (!search.waitMs) {
     const isInDoubt =

@@ -36,7 +36,8 @@ export interface Progress {
 }
 
 export function createProgress(listed: readonly Credential[], { subject, waitMs, dryRun }: Search): Progress {
-  const repeats = waitMs && !dryRun ? listed.filter((each) => needsRepeat(each, subject)) : []
+  const repeats =
+    (waitMs || 'accountSet' in subject) && !dryRun ? listed.filter((each) => needsRepeat(each, subject)) : []
   return {
     revoked: new Map(),
     repeated: new Set(),

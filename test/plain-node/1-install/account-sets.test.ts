@@ -1,5 +1,6 @@
 /** The quick start, docs/people/teams.md and docs/databases/accountsets.md. They share one PostgreSQL that has no operator. */
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest'
+import { IS_USUAL_RUN } from '../../sizes.ts'
 import type { Anything } from '../../support/kube.ts'
 import { apply, get, kubectl, patch, retry, rolledOut } from '../../support/node/cluster.ts'
 import { IMAGES } from '../../support/node/images.ts'
@@ -111,7 +112,9 @@ test('the quick start survives a typo in host followed by the deletion of its po
 
 describe('docs/people/teams.md', () => testTeamsPage(asSuperuser))
 
-describe('the access review names a way to a working password:', () => testWaysThroughPods(psql))
+describe.skipIf(IS_USUAL_RUN)('the access review names a way to a working password:', () =>
+  testWaysThroughPods(psql),
+)
 
 test("the example of docs/databases/accountsets.md adds a person's account", async () => {
   await succeed('kubectl', ['apply', '-f', '-'], { stdin: codeOf('#sets-example') })

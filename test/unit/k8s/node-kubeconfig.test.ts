@@ -1,9 +1,14 @@
+import { once } from 'node:events'
 import { readFile, writeFile } from 'node:fs/promises'
+import { createServer } from 'node:http'
+import { createConnection } from 'node:net'
 import { join } from 'node:path'
+import { pipeline } from 'node:stream'
 import { setFlagsFromString } from 'node:v8'
 import { runInNewContext } from 'node:vm'
-import { beforeEach, describe, expect, test } from 'vitest'
+import { beforeEach, describe, expect, onTestFinished, test } from 'vitest'
 import type { Fetch } from '../../../src/core/deps.ts'
+import { wasNeverSent } from '../../../src/core/error-code.ts'
 import { openKubeconfig } from '../../../src/k8s/node-kubeconfig.ts'
 import { kubeconfig } from '../../support/network/kubeconfig-file.ts'
 import { answerJson, serve, sharedCertificates, temporaryFolder } from '../../support/network/loopback.ts'
@@ -172,10 +177,48 @@ describe('a cluster', () => {
     expect(await ask(await connect({}, cluster)).catch(({ code }) => code)).toBe(outcome)
   })
 
-  test('with a proxy-url is rejected', async () => {
-    await expect(connect({}, { 'proxy-url': 'http://proxy.invalid' })).rejects.toThrow(
-      /one-cluster.*proxy-url/,
-    )
+  /** An HTTP proxy that tunnels for the user `me`, and records the targets. */
+  async function startProxy() {
+    const targets: string[] = []
+    const proxy = createServer().on('connect', ({ url = '', headers }, socket) => {
+      if (headers['proxy-authorization'] !== `Basic ${btoa('me:right')}`)
+        return void socket.end('HTTP/1.1 407 Proxy Authentication Required\r\n\r\n')
+      targets.push(url)
+      socket.write('HTTP/1.1 200 OK\r\n\r\n')
+      pipeline(socket, createConnection(Number(url.split(':')[1]), '127.0.0.1'), socket, () => undefined)
+    })
+    await once(proxy.listen(0, '127.0.0.1'), 'listening')
+    onTestFinished(() => void proxy.close())
+    return {
+      targets,
+      urlWith: (password: string) => `http://me:${password}@127.0.0.1:${Object(proxy.address()).port}`,
+    }
+  }
+
+  test('is reached and verified through its proxy-url', async () => {
+    const { targets, urlWith } = await startProxy()
+    const cluster = { 'proxy-url': urlWith('right') }
+    const access = await connect({ token: 'mine' }, cluster)
+    expect([await ask(access), await ask(access)]).toEqual(['Bearer mine', 'Bearer mine'])
+    expect(targets).toEqual([new URL(access.url).host])
+    await expect(
+      ask(await connect({}, { ...cluster, 'tls-server-name': 'other.example.org' })),
+    ).rejects.toMatchObject({ code: 'ERR_TLS_CERT_ALTNAME_INVALID' })
+  })
+
+  test('gets no request if the proxy denies the tunnel, and the error has no password', async () => {
+    const access = await connect({}, { 'proxy-url': (await startProxy()).urlWith('hunter2') })
+    const error = await ask(access).catch((caught) => caught)
+    expect([wasNeverSent(error), access.connectionsUsed()]).toEqual([true, 0])
+    expect(String(error)).not.toContain('hunter2')
+  })
+
+  test.each([
+    { 'proxy-url': 'socks5://proxy.invalid' },
+    { 'proxy-url': 'proxy.invalid' },
+    { 'proxy-url': 'http://proxy.invalid', server: 'http://127.0.0.1:1' },
+  ])('with %j is rejected', async (cluster) => {
+    await expect(connect({}, cluster)).rejects.toThrow(/proxy-url of cluster one-cluster/)
   })
 
   test('may be plain HTTP below a path, as with `kubectl proxy`', async () => {

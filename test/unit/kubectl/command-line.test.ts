@@ -56,7 +56,7 @@ test('the words after "NAME --" are a command', () => {
   })
   expect(issue('--', NAME).run).toBeUndefined()
   expect(mistake('mint', NAME, '--')).toMatch(/no command follows/)
-  expect(mistake('revoke', NAME, '--', 'psql')).toMatch(/one too many/)
+  expect(mistake('revoke', NAME, '--', 'psql')).toMatch(/runs no command/)
 })
 
 test('the flags of kubectl are passed on', () => {

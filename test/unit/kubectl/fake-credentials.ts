@@ -59,7 +59,8 @@ export function serve(items: Anything[], { onRevoke, onList, onCluster, warning,
 
   return async (request: Request): Promise<Response> => {
     const url = new URL(request.url)
-    if (!url.pathname.includes(apiVersion)) return onCluster?.(request) ?? statusOf(404, 'NotFound', 'none')
+    if (!url.pathname.includes(`/${apiVersion}`))
+      return onCluster?.(request) ?? statusOf(404, 'NotFound', 'none')
     const [, namespace, name] =
       /(?:namespaces\/([^/]+)\/)?credentials(?:\/([^/]+)\/revoke)?$/.exec(url.pathname) ?? []
     if (!name) return onList?.(url) ?? list(url, namespace)

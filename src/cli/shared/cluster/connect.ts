@@ -2,6 +2,7 @@
 import type { Config } from '../../../config/config.ts'
 import type { ExecConnection } from '../../../k8s/node-exec.ts'
 import { readText } from '../../../k8s/node-files.ts'
+import type { Impersonation } from '../../../k8s/node-impersonation.ts'
 import { inClusterSend, parseTokenFile } from '../../../k8s/node-in-cluster.ts'
 import { openKubeconfig } from '../../../k8s/node-kubeconfig.ts'
 import type { Send } from '../../../k8s/send.ts'
@@ -10,12 +11,15 @@ import type { Send } from '../../../k8s/send.ts'
 export interface ClusterOptions {
   readonly path: string | undefined
   readonly context: string | undefined
+  readonly impersonate?: Pick<Impersonation, 'as' | 'as-groups'>
 }
 
-/** Selects the same cluster for kubectl. */
-export const toKubectlFlags = ({ path, context }: ClusterOptions): readonly string[] => [
+/** Selects the same cluster and user for kubectl. */
+export const toKubectlFlags = ({ path, context, impersonate }: ClusterOptions): readonly string[] => [
   ...(path ? [`--kubeconfig=${path}`] : []),
   ...(context ? [`--context=${context}`] : []),
+  ...(impersonate ? [`--as=${impersonate.as}`] : []),
+  ...(impersonate?.['as-groups'] ?? []).map((group) => `--as-group=${group}`),
 ]
 
 /**
@@ -39,7 +43,12 @@ export async function connectForExec(
   config: Settings,
   cluster: ClusterOptions | undefined,
 ): Promise<ExecConnection> {
-  if (cluster !== undefined) return openCluster(cluster)
+  if (cluster !== undefined) {
+    const access = await openCluster(cluster)
+    if (access.hasProxy)
+      throw new Error('this command does not support the proxy-url of a kubeconfig: use "kubectl proxy"')
+    return access
+  }
   const { kubeUrl: server, kubeCaFile, kubeTokenFile } = config
   return {
     server,

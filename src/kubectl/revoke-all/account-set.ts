@@ -1,0 +1,93 @@
+/** What `--account-set` says before and after its revocations: whom it would lock out, and what is left to do. */
+import type { Credential } from '../../client/client.ts'
+import { parseJson, textAt } from '../../core/json.ts'
+import { andMore } from '../../core/lists.ts'
+import { shellWord } from '../../core/text.ts'
+import { ACCOUNT_SET_API_VERSION, type AccountSet } from '../../k8s/crds/account-set.ts'
+import { countUnnamed, listOtherUsers } from '../../k8s/crds/other-users.ts'
+import type { Connection } from '../connection.ts'
+import { BASE_URL } from '../kubectl.ts'
+import { passwordStateOf } from './choose.ts'
+import { describeSubject, fullName, type Search } from './messages.ts'
+
+/** The default timeout for reading the AccountSet, which follows the revocations. */
+const TIMEOUT_MS = 10_000
+
+/** The flags of the plugin that `mintonce rotate` needs to reach the same cluster as the same user. */
+const FOR_ROTATE = /^--(kubeconfig|context|as|as-group)=/
+
+/** Returns an error message if the command needs `--force`, because clients would lose a password that they cannot mint. */
+export function explainLockouts(search: Search, listed: readonly Credential[]): readonly string[] {
+  if (!('accountSet' in search.subject) || search.force) return []
+  const lockouts = listed
+    .filter((each) => passwordStateOf(each, search.subject) === 'live')
+    .flatMap((each) => {
+      const { origin, setElsewhere } = each.status.password
+      if (each.spec.deliverTo) return `  ${fullName(each)}: Login ${each.spec.deliverTo}`
+      const isAdopted = each.spec.person === undefined && (origin === 'Migrated' || setElsewhere)
+      return isAdopted ? `  ${fullName(each)}: an adopted password of the user ${each.spec.user}` : []
+    })
+  if (lockouts.length === 0) return []
+  return [
+    `error: revoking ${describeSubject(search)} locks out the clients of these accounts:`,
+    ...lockouts,
+    'Nothing was revoked. To revoke them all, add --force.',
+  ]
+}
+
+/** Returns the last lines of the report. */
+export async function adviseAfterAccountSet(
+  search: Search,
+  listed: readonly Credential[],
+  connection: Connection,
+): Promise<readonly string[]> {
+  const { subject, target, dryRun } = search
+  if (!('accountSet' in subject)) return []
+  const own = listed.filter(({ spec }) => spec.accountSet === subject.accountSet)
+  if (own.length === 0) return []
+  const others = await describeOtherUsers(subject.accountSet, search, connection)
+  if (dryRun) return others
+
+  const flags = target.flags.filter((flag) => FOR_ROTATE.test(flag))
+  const rotations = [...new Set(own.flatMap(({ spec }) => spec.deliverTo ?? []))].map((login) => {
+    const [namespace = '', name = ''] = login.split('/')
+    return `  ${['mintonce', 'rotate', name, '-n', namespace, '--wait', ...flags].map(shellWord).join(' ')}`
+  })
+  return [
+    ...others,
+    ...(own.some(({ spec }) => spec.team) ? [MEMBERS_CAN_MINT] : []),
+    ...(rotations.length > 0 ? ['To give each Login a new password, run:', ...rotations] : []),
+  ]
+}
+
+const MEMBERS_CAN_MINT =
+  "Team members can mint again. To prevent that, set their team's notAfter to a time in the past."
+
+/** Names the users that can still log in, according to the AccountSet in the cluster of the kubeconfig. */
+async function describeOtherUsers(
+  name: string,
+  { namespace, timeoutMs = TIMEOUT_MS }: Search,
+  { hasCluster, exchangeUnattended }: Connection,
+): Promise<readonly string[]> {
+  const cannotTell = (why: string) => [
+    `warning: cannot name the users that the AccountSet does not manage, such as its admin user: ${why}`,
+  ]
+  if (!hasCluster) return cannotTell('there is no kubeconfig')
+  const url = `${BASE_URL}/apis/${ACCOUNT_SET_API_VERSION}/namespaces/${namespace}/accountsets/${name}`
+  const body = await exchangeUnattended({ method: 'GET', url, headers: {} }, timeoutMs).then(
+    ({ text }) => parseJson(text),
+    () => undefined,
+  )
+  if (textAt(body, 'kind') !== 'AccountSet')
+    return cannotTell(textAt(body, 'message') ?? 'the AccountSet could not be read')
+  const set = body as unknown as AccountSet
+  if (!set.status?.otherUsers) return cannotTell('the operator has not reported them')
+  const strays = (set.status.strayUsers ?? []).map(({ username }) => username)
+  const users = [...new Set([...listOtherUsers(set).map((user) => user.name), ...strays])]
+  if (users.length === 0) return []
+  const unnamed = countUnnamed(set)
+  const list = unnamed > 0 ? `${users.join(', ')} ${andMore(unnamed)}` : users.join(', ')
+  return [
+    `These users can still log in, because the AccountSet does not manage them: ${list}. See "Lock a user manually" in docs/operations/leaked-passwords.md.`,
+  ]
+}
