@@ -13,7 +13,7 @@ export interface Named {
 }
 
 /** Strips the prefix that `kubectl get credentials -o name` prints. `kubectl revoke` also takes the form that it prints. */
-export function parseName(verb: PluginVerb, given: string): Named {
+function parseName(verb: PluginVerb, given: string): Named {
   const bare = given.replace(/^credentials?(\.[a-z0-9.-]+)?\//, '')
   const [, namespace, name = bare] = (verb === 'revoke' && /^([^/.]+)\/(.*)$/s.exec(bare)) || []
   return { namespace, name }

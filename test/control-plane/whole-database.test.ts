@@ -204,9 +204,15 @@ describe.each(ENGINES)('on $engine', { timeout: 600_000 }, (kind) => {
     })
     expect(await probe()).toEqual(new Set([true]))
 
+    // The operator has last searched for other users before it created the database.
+    await expect
+      .poll(async () => (await place.admin.get(`${setsIn(db)}/orders`)).status.otherUsers?.count, SOON)
+      .toBeGreaterThan(0)
     const { stderr } = await run(adapt(codeOf('#leak-database')))
     expect([await probe(), await neighbor.probe()]).toEqual([new Set([false]), [true, true]])
-    expect(stderr).toMatch(/does not manage them: .*mintonce/)
+    expect(stderr).toMatch(
+      /cannot revoke the admin user in the Secret admin.* does not manage: .*(postgres|root)/,
+    )
     await followAdvice(stderr)
     expect(await probe()).toEqual(new Set([false]))
   })
@@ -227,12 +233,12 @@ describe.each(ENGINES)('on $engine', { timeout: 600_000 }, (kind) => {
     const probe = await holdAll()
     await run(`kubectl -n ${db} delete logins --all\n${adapt(codeOf('#retire-accounts'))}`)
     expect(await probe()).toEqual(new Set([false]))
-    const [drop = '', ...query] = codeOf(kind.retire)
+    const statements = codeOf(kind.retire)
       .replaceAll(/\bapp\b/g, 'shop')
       .replace('db/', `${db}/`)
-      .split('\n')
-    await server.asAdmin(drop)
-    for (const row of await server.asAdmin(query.join('\n'))) await server.asAdmin(String(row.run))
+      .split(/\n(?=DELETE|SELECT)/)
+    const results = await Array.fromAsync(statements, (statement) => server.asAdmin(statement))
+    for (const row of results.at(-1) ?? []) await server.asAdmin(String(row.run))
     expect(await listUsers()).toEqual(usersBefore)
 
     await deploy()

@@ -84,10 +84,11 @@ async function describeOtherUsers(
   if (!set.status?.otherUsers) return cannotTell('the operator has not reported them')
   const strays = (set.status.strayUsers ?? []).map(({ username }) => username)
   const users = [...new Set([...listOtherUsers(set).map((user) => user.name), ...strays])]
-  if (users.length === 0) return []
   const unnamed = countUnnamed(set)
-  const list = unnamed > 0 ? `${users.join(', ')} ${andMore(unnamed)}` : users.join(', ')
+  // The status omits an admin user that cannot connect to the AccountSet's databases.
+  const admin = `the admin user in the Secret ${set.spec.server.adminSecret}`
+  const others = [...users, ...(unnamed > 0 ? [andMore(unnamed)] : [])].join(', ')
   return [
-    `These users can still log in, because the AccountSet does not manage them: ${list}. See "Lock a user manually" in docs/operations/leaked-passwords.md.`,
+    `This command cannot revoke ${admin}${others && `, or the users that the AccountSet does not manage: ${others}`}. See docs/operations/leaked-passwords.md.`,
   ]
 }

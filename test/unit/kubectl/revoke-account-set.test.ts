@@ -109,8 +109,11 @@ describe('the users that it cannot revoke', () => {
 
   test('are named', async () => {
     const status = { otherUsers: { count: 5, names: ['mintonce', 'etl'] }, strayUsers: [{ username: 'old' }] }
-    expect((await said(Response.json({ kind: 'AccountSet', status }))).stderr).toContain(
-      'the AccountSet does not manage them: mintonce, etl, old and 3 more.',
+    expect(
+      (await said(Response.json({ kind: 'AccountSet', spec: { server: { adminSecret: 'admin' } }, status })))
+        .stderr,
+    ).toContain(
+      'the admin user in the Secret admin, or the users that the AccountSet does not manage: mintonce, etl, old, and 3 more.',
     )
   })
 
