@@ -21,7 +21,11 @@ export function findUnlisted(inventory: Inventory, scope: string | undefined): r
   const used = [...sets.map(({ metadata }) => metadata), ...logins.flatMap(({ accounts }) => accounts)]
   // The mint service need not serve a namespace whose Logins use accounts elsewhere.
   const namespaces = new Set(scope && used.length === 0 ? [scope] : used.map(({ namespace }) => namespace))
-  const listed = new Map(credentials.map((each) => [fullName(each.metadata), each]))
+  const listed = new Map(
+    credentials
+      .filter(({ spec }) => spec.person === undefined)
+      .map((each) => [fullName(each.metadata), each]),
+  )
   const members = Map.groupBy(
     credentials.filter(({ spec }) => spec.person !== undefined),
     ({ metadata, spec }) => `${metadata.namespace}/${spec.team}`,
@@ -131,20 +135,20 @@ export function warnOfDeletedSets(
   passwords: readonly Password[],
 ): readonly Finding[] {
   const existing = new Set(sets.map(({ metadata }) => fullName(metadata)))
+  const setOf = ({ metadata, spec }: Credential) => `${metadata.namespace}/${spec.accountSet}`
+  const orphans = credentials.filter((each) => each.spec.accountSet && !existing.has(setOf(each)))
+  if (!hasAllAccounts || orphans.length === 0) return []
   const listed = new Set(passwords.map(({ namespace, credential }) => `${namespace}/${credential}`))
-  const bySet = Map.groupBy(
-    credentials.filter(
-      ({ metadata, spec }) => hasAllAccounts && spec.accountSet && listed.has(fullName(metadata)),
+  return [
+    ...Map.groupBy(
+      orphans.filter(({ metadata }) => listed.has(fullName(metadata))),
+      setOf,
     ),
-    ({ metadata, spec }) => `${metadata.namespace}/${spec.accountSet}`,
-  )
-  return [...bySet]
-    .filter(([set]) => !existing.has(set))
-    .map(([set, left]) => {
-      const names = shortList(left.map(({ metadata }) => metadata.name))
-      const message = `AccountSet ${set} does not exist, and nothing can revoke the passwords of ${names}`
-      return finding('AccountSetMissing', message, ASK_DOCTOR)
-    })
+  ].map(([set, left]) => {
+    const names = shortList(left.map(({ metadata }) => metadata.name))
+    const message = `AccountSet ${set} does not exist, and nothing can revoke the passwords of ${names}`
+    return finding('AccountSetMissing', message, ASK_DOCTOR)
+  })
 }
 
 /** Warns about roles that name a Credential that does not exist. They would apply to a new one with that name. */
@@ -153,7 +157,10 @@ export function warnOfUnknownNames(
   scope: string | undefined,
 ): readonly Finding[] {
   if (!hasAllAccounts) return []
-  const accounts = [...listEntries(sets), ...credentials.map(({ metadata }) => metadata)]
+  const wanted = new Set(roles.flatMap((role) => role.credentials))
+  const accounts = [...listEntries(sets), ...credentials.map(({ metadata }) => metadata)].filter(({ name }) =>
+    wanted.has(name),
+  )
   const known = new Set(accounts.flatMap((account) => [fullName(account), account.name]))
   return roles.flatMap(({ namespace, name: role, credentials: named }) => {
     // A ClusterRole can name an account of any namespace.

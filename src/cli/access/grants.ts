@@ -20,10 +20,10 @@ export function narrow(
     const isShort = namespace !== undefined && targets.databases.length <= MAX_DATABASES
     return { permission, namespace, names, databases: isShort ? targets.databases : undefined }
   }
-  const existing = names.filter((name) => targets.byName.has(name))
+  const existing = names.filter((name) => targets.findNamed(name))
   if (existing.length === 0) return undefined
   const databases = existing
-    .flatMap((name) => targets.byName.get(name) ?? [])
+    .flatMap((name) => targets.findNamed(name) ?? [])
     .flatMap((each) => each.databases)
   return { permission, namespace, names: existing, databases: mergeDatabases(databases) }
 }

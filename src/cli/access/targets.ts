@@ -60,7 +60,7 @@ interface Target extends Name {
 
 /** A permission's objects in a namespace, or in any namespace. */
 interface Targets {
-  readonly byName: ReadonlyMap<string, readonly Target[]>
+  readonly findNamed: (name: string) => readonly Target[] | undefined
   /** What all of them lead to. */
   readonly databases: readonly Database[]
 }
@@ -148,10 +148,13 @@ function byNamespace(targets: readonly Target[]): ReadonlyMap<string | undefined
     groups.entries().map(([namespace, some]) => {
       // The members of a team share one list.
       const lists = new Set(some.map(({ databases }) => databases))
-      return [
-        namespace,
-        { byName: Map.groupBy(some, ({ name }) => name), databases: mergeDatabases([...lists].flat()) },
-      ]
+      // Few roles name an object, so most of these indexes are never needed.
+      let byName: ReadonlyMap<string, readonly Target[]> | undefined
+      function findNamed(name: string) {
+        byName ??= Map.groupBy(some, (target) => target.name)
+        return byName.get(name)
+      }
+      return [namespace, { findNamed, databases: mergeDatabases([...lists].flat()) }]
     }),
   )
 }
