@@ -229,6 +229,20 @@ describe.each(ENGINES)('on $engine', { timeout: 600_000 }, (kind) => {
     expect(await neighbor.probe()).toEqual([true, true])
   })
 
+  test('the commands impersonate, and --leaked records its reason', async () => {
+    const denied = await attempt(`mintonce rotate web -n ${db} --leaked --as=sam`)
+    expect(denied).toMatchObject({ code: 1, stderr: expect.stringContaining('You need permission') })
+    expect(await attempt(`mintonce access -n ${db} --as=sam`)).toMatchObject({ code: 1 })
+
+    await run(
+      `mintonce rotate web -n ${db} --leaked --wait=2m --reason INC-7 --as=sam --as-group=system:masters`,
+    )
+    const read = await place.mintonce.get({ namespace: db, name: 'orders.web-a' })
+    expect(read.ok && read.value.status.history).toContainEqual(
+      expect.objectContaining({ operation: 'Revoke', by: 'sam', reason: 'INC-7' }),
+    )
+  })
+
   test('retiring it leaves no user or role, and the same manifests then work again', async () => {
     const probe = await holdAll()
     await run(`kubectl -n ${db} delete logins --all\n${adapt(codeOf('#retire-accounts'))}`)
