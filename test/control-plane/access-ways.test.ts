@@ -339,6 +339,7 @@ test('the review and the revocation agree on a password whose replacement is not
     rule(GROUP, 'credentials/revoke', 'create'),
   )
   await company.operator.stop()
+  await run(maria, 'kubectl revoke -n db orders.kept --wait=0')
   await run(maria, 'kubectl mint -n db orders.kept --wait=0 -o password')
 
   expect([await logsIn(site.server, replaced), await logsIn(site.server, working)]).toEqual([false, true])

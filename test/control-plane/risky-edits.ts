@@ -408,7 +408,7 @@ export function testRiskyEdits(plane: () => ControlPlane): void {
     expect(await remove(await create())).toMatchObject({
       code: 0,
       stderr: expect.stringMatching(
-        /^Warning: .* the passwords of the Login shop\/orders\. They keep working/,
+        /^Warning: .* the passwords of the Login shop\/orders\. Unless you have revoked them, they keep working/,
       ),
     })
     expect(await remove(await create({ accounts: [JANE] }))).toMatchObject({ code: 0, stderr: '' })

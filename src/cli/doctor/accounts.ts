@@ -70,6 +70,10 @@ const NEWER_PASSWORD: Partial<Record<Verdict['password'], string>> = {
   MayWork: ' The user may still have a newer one.',
 }
 
+/** `kubectl revoke` refers to this command as soon as its default wait is over, and an AccountSet takes only seconds. */
+const patienceWith = ({ reason }: Verdict): number =>
+  reason === 'RevocationNotApplied' ? 30_000 : PATIENCE_MS
+
 /**
  * Reports a password that is not applied. It runs the mint service's own code on the objects that the user can read,
  * which also works on Knative.
@@ -95,7 +99,12 @@ async function checkCredential(
     found.push(
       error('StalePassword', object, problem, `kubectl revoke -n ${stored.namespace} ${view.metadata.name}`),
     )
-  } else if (reason === 'Pending' && mayLogIn(verdict) && stored.at && age(stored.at) > PATIENCE_MS) {
+  } else if (
+    reason === 'Pending' &&
+    mayLogIn(verdict) &&
+    stored.at &&
+    age(stored.at) > patienceWith(verdict)
+  ) {
     const remedy =
       'check that the operator and the database are running (docs/people/password-status.md#the-applied-condition)'
     found.push(warning('NotAppliedYet', object, `since ${stored.at}, ${message}`, remedy))

@@ -8,6 +8,7 @@ import { countUnnamed, listOtherUsers } from '../../k8s/crds/other-users.ts'
 import type { Connection } from '../connection.ts'
 import { BASE_URL } from '../kubectl.ts'
 import { passwordStateOf } from './choose.ts'
+import type { Context } from './context.ts'
 import { describeSubject, fullName, type Search } from './messages.ts'
 
 /** The default timeout for reading the AccountSet, which follows the revocations. */
@@ -37,26 +38,36 @@ export function explainLockouts(search: Search, listed: readonly Credential[]): 
 
 /** Returns the last lines of the report. */
 export async function adviseAfterAccountSet(
-  search: Search,
+  { search, stored }: Context,
   listed: readonly Credential[],
   connection: Connection,
 ): Promise<readonly string[]> {
-  const { subject, target, dryRun } = search
+  const { subject, target } = search
   if (!('accountSet' in subject)) return []
   const own = listed.filter(({ spec }) => spec.accountSet === subject.accountSet)
   if (own.length === 0) return []
   const others = await describeOtherUsers(subject.accountSet, search, connection)
-  if (dryRun) return others
+  if (stored.size === 0) return others
 
+  const logins = Map.groupBy(
+    own.filter((each) => each.spec.deliverTo && stored.has(fullName(each))),
+    ({ spec }) => spec.deliverTo ?? '',
+  )
   const flags = target.flags.filter((flag) => FOR_ROTATE.test(flag))
-  const rotations = [...new Set(own.flatMap(({ spec }) => spec.deliverTo ?? []))].map((login) => {
+  const rotations = [...logins].map(([login, accounts]) => {
     const [namespace = '', name = ''] = login.split('/')
-    return `  ${['mintonce', 'rotate', name, '-n', namespace, '--wait', ...flags].map(shellWord).join(' ')}`
+    const command = ['mintonce', 'rotate', name, '-n', namespace, '--wait', ...flags].map(shellWord).join(' ')
+    const hasEntry = accounts.some((each) => !stored.get(fullName(each))?.isRemoved)
+    return hasEntry ? `  ${command}` : `  ${command} # after you have restored its entry`
   })
+  const isOpenTeam = ({ metadata, spec }: Credential) =>
+    spec.team === metadata.name && !(Date.parse(spec.notAfter ?? '') <= Date.now())
   return [
     ...others,
-    ...(own.some(({ spec }) => spec.team) ? [MEMBERS_CAN_MINT] : []),
-    ...(rotations.length > 0 ? ['To give each Login a new password, run:', ...rotations] : []),
+    ...(own.some(isOpenTeam) ? [MEMBERS_CAN_MINT] : []),
+    ...(rotations.length > 0
+      ? ['To give each Login that you still use a new password, run:', ...rotations]
+      : []),
   ]
 }
 

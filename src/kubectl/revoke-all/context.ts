@@ -18,6 +18,8 @@ export interface Context {
   readonly search: Search
   readonly list: (limitMs?: number) => Promise<Called<readonly Credential[]>>
   readonly revoke: (credential: Credential) => Promise<Called<Issued>>
+  /** The responses to the revocations that are stored so far, by full name. */
+  readonly stored: ReadonlyMap<string, Issued['status']>
   /** Whether the server has warned about any revocation so far. */
   readonly hasServerWarned: () => boolean
   /** Prints a line for a password that has been revoked. */
@@ -35,6 +37,7 @@ export function createContext(
 ): Context {
   const { group, namespace, allNamespaces, dryRun, reason, timeoutMs } = search
   const said = new Set<string>()
+  const stored = new Map<string, Issued['status']>()
   let hasServerWarned = false
   const say = (line: string) => {
     if (!said.has(line)) io.say(visible(line))
@@ -47,6 +50,7 @@ export function createContext(
   return {
     search,
     say,
+    stored,
     list: (limitMs) => callsFor({ namespace, name: '' }).list(allNamespaces, timeoutMs ?? limitMs),
     hasServerWarned: () => hasServerWarned,
     async revoke(credential) {
@@ -54,6 +58,7 @@ export function createContext(
       const calls = callsFor(credential.metadata)
       const answer = await calls.issue('revoke', options, timeoutMs)
       hasServerWarned ||= calls.hasWarned()
+      if (answer.ok && !dryRun) stored.set(fullName(credential), answer.value.status)
       const noEffect = answer.ok && findNoEffect(answer.value)
       return noEffect
         ? { ok: false, code: noEffect.code, lines: [`the revocation is stored, but ${noEffect.but}`] }

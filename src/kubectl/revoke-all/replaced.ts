@@ -26,7 +26,7 @@ export function findReplaced(
     .filter((each) => passwordStateOf(each, { person }) === 'unrelated' && mayHaveAccess(judge(each)))
     .map((credential) => ({
       credential,
-      mint: sinceLastRevoke(credential).find((entry) => isMintBy(person, entry, credential)),
+      mint: listUnended(credential).find((entry) => isMintBy(person, entry, credential)),
     }))
   return {
     replaced: others.flatMap(({ credential, mint }) => (mint ? { credential, mint } : [])),
@@ -37,10 +37,14 @@ export function findReplaced(
 /** Finds the passwords that may still work, because somebody else's mint has replaced them only in the Secret. */
 export const findUnreplaced = (listed: readonly Credential[]): readonly Replaced[] =>
   listed.filter(isUnapplied).flatMap((credential) => {
-    const [last, ...earlier] = sinceLastRevoke(credential)
-    const [mint] = earlier
-    return mint?.operation === 'Mint' && mint.by !== last?.by ? { credential, mint } : []
+    const mints = credential.status.history.filter(({ operation }) => operation === 'Mint')
+    const [, ...ofOthers] = Map.groupBy(mints, ({ by }) => by).values()
+    return ofOthers.flatMap(([mint]) => (mint ? { credential, mint } : []))
   })
+
+/** If the last change is not applied, nothing shows how many before it are. Even an earlier revocation may be waiting. */
+const listUnended = (credential: Credential): History =>
+  isUnapplied(credential) ? credential.status.history : sinceLastRevoke(credential)
 
 /**
  * Returns the history entries since the last revocation, for an account that somebody may still use. If that account is

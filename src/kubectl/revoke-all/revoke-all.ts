@@ -64,7 +64,7 @@ export async function revokeAll(search: Search, connection: Connection, io: Io):
   cancelWarning?.()
   if ('person' in subject)
     for (const line of await adviseOnBlock(subject.person, listed.value, search, connection)) say(line)
-  for (const line of await adviseAfterAccountSet(search, listed.value, connection)) say(line)
+  for (const line of await adviseAfterAccountSet(context, listed.value, connection)) say(line)
   return combineExitCodes([...codes, ...exits])
 }
 

@@ -71,13 +71,25 @@ Nothing was revoked. To revoke them all, add --force.
     const ended = await revokeAmong(items, [...FORCED, '--context=prod'])
     expect([ended.code, revokedIn(ended)]).toEqual([0, ['web-a', 'web-b', 'jobs', 'legacy', 'copied']])
     expect(ended.stderr.split('\n').slice(-4)).toEqual([
-      'To give each Login a new password, run:',
+      'To give each Login that you still use a new password, run:',
       '  mintonce rotate web -n shop --wait --context=prod',
       '  mintonce rotate jobs -n db --wait --context=prod',
       '',
     ])
     expect(await revokeAmong(items, ORDERS), 'a second run locks nobody out').toMatchObject({ code: 0 })
   })
+})
+
+test('gives no advice that would not help', async () => {
+  const ended = team()
+  ended.spec.notAfter = '2001-01-01T00:00:00Z'
+  const said = async (hooks: object) =>
+    (await revokeAmong([ended, ofLogin('web-a', 'shop/web')], FORCED, hooks)).stderr
+  expect(await said({})).not.toMatch(/can mint again|restored its entry/)
+  expect(await said({ response: { isRemoved: true } })).toContain(
+    '--wait # after you have restored its entry',
+  )
+  expect(await said({ onRevoke: () => statusOf(403, 'Forbidden', 'no') })).not.toContain('mintonce rotate')
 })
 
 test('stores every revocation although the operator is down and one request fails', async () => {

@@ -147,7 +147,10 @@ describe('an account that somebody else has minted after the person', () => {
     expect(await said(item, NO_WAIT)).toMatch(
       /^warning: jane has minted shop\/web,.* password may still work/,
     )
-    expect(await said(write(item, 'Mint', 'li'))).toMatch(/^Nothing to revoke/)
+    write(item, 'Mint', 'li')
+    expect(await revokeAmong([item], [...JANE, '-A', '--wait=1ms'])).toMatchObject({ code: 8 })
+    item.status.conditions = afterJane().status.conditions
+    expect(await said(item)).toMatch(/^Nothing to revoke/)
   })
 
   test.each([

@@ -1547,11 +1547,12 @@ spec:
   - expression: variables.logins.size() == 0
     messageExpression: '''deleting the AccountSet '' + oldObject.metadata.name + ''
       does not revoke the passwords of the Login '' + variables.logins[0] + (variables.logins.all(login,
-      login == variables.logins[0]) ? '''' : '' and other Logins'') + ''. They keep
-      working, and cannot be rotated or revoked until you apply the AccountSet again.
-      '' + ''To end them, do that and run: kubectl revoke -n '' + request.namespace
-      + '' --account-set '' + oldObject.metadata.name + '' --force. '' + ''Team members
-      and passwords with an expiry time are locked. See docs/databases/accountsets.md#deleting-an-accountset'''
+      login == variables.logins[0]) ? '''' : '' and other Logins'') + ''. Unless you
+      have revoked them, they keep working, and cannot be rotated or revoked until
+      you apply the AccountSet again. '' + ''To end them, do that and run: kubectl
+      revoke -n '' + request.namespace + '' --account-set '' + oldObject.metadata.name
+      + '' --force. '' + ''Team members and passwords with an expiry time are locked.
+      See docs/databases/accountsets.md#deleting-an-accountset'''
   variables:
   - expression: dyn(oldObject.spec).?accounts.orValue([]).filter(account, has(account.deliverTo)).map(account,
       string(account.deliverTo))

@@ -20,7 +20,7 @@ export function createDocumentReader() {
     const read = readText(file === '-' ? process.stdin : createReadStream(file))
     const text = await read.catch((error: NodeJS.ErrnoException) => {
       if (error instanceof InputTooLargeError) throw error
-      if (error.code === 'EISDIR') throw new Error('is a folder: name YAML or JSON files', { cause: error })
+      if (error.code === 'EISDIR') throw new Error('is a folder: name the files in it', { cause: error })
       const advice = error.code === 'ENOENT' ? `: ${resolve(file)} does not exist, so check the path` : ''
       throw new Error(`cannot be read (${error.code ?? 'unknown'})${advice}`, { cause: error })
     })

@@ -6,6 +6,8 @@ export interface DefinitionFileOptions {
   /** Reads all documents of a YAML or JSON file. Its errors are safe to show. */
   readonly readDocuments: (file: string) => Promise<readonly unknown[]>
   readonly printError: (text: string) => void
+  /** The files for which an argument stands, if it is a folder. */
+  readonly folders?: ReadonlyMap<string, readonly string[]>
 }
 
 /** An object and the file that contains it. */
@@ -31,9 +33,11 @@ const isEncrypted = (value: unknown): boolean =>
 
 /** Reads the objects of the files, including list items. */
 export async function readFiles(
-  { readDocuments, printError }: DefinitionFileOptions,
-  files: readonly string[],
+  { readDocuments, printError, folders }: DefinitionFileOptions,
+  paths: readonly string[],
 ) {
+  const filesOf = (path: string) => folders?.get(path) ?? [path]
+  const files = paths.flatMap(filesOf)
   const all: Found[] = []
   const errors = new Map<string, string>()
   const postponed = new Set<string>()
@@ -49,10 +53,16 @@ export async function readFiles(
   }
   for (const { file, object } of all) if (isEncrypted(object.kind)) errors.set(file, ENCRYPTED)
 
-  /** Prints an error for each file that has added nothing to `used`. `wanted` names the kinds that it should have had. */
+  /** Prints an error for each argument that has added nothing to `used`, and each unreadable file. `wanted` names the kinds that it should have had. */
   function areAllUsed(used: readonly Found[], wanted: string): boolean {
     const usedFiles = new Set(used.map(({ file }) => file))
-    const useless = files.filter((file) => !usedFiles.has(file) && !postponed.has(file))
+    const useless = paths.flatMap((path) => {
+      const unreadable = (folders?.get(path) ?? []).filter(
+        (file) => ![undefined, EMPTY].includes(errors.get(file)),
+      )
+      if (unreadable.length > 0) return unreadable
+      return filesOf(path).some((file) => usedFiles.has(file) || postponed.has(file)) ? [] : path
+    })
     for (const file of useless) printError(`${file}: ${errors.get(file) ?? `holds no ${wanted}`}`)
     return useless.length === 0
   }

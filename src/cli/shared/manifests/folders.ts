@@ -1,16 +1,20 @@
-/** Replaces the folders among the arguments of `mintonce check` with the manifests in them. */
+/** Finds the manifests in the folders among a command's arguments. */
 import { glob, stat } from 'node:fs/promises'
 import { basename, join } from 'node:path'
 
-/** Includes subfolders, except hidden ones. A folder without manifests stays, so that reading it reports the mistake. */
-export async function expandFolders(paths: readonly string[]): Promise<readonly string[]> {
-  const expanded = await Array.fromAsync(paths, async (path) => {
-    const isFolder = path !== '-' && (await stat(path).catch(() => undefined))?.isDirectory()
-    if (!isFolder) return path
-    const found = await Array.fromAsync(
-      glob('**/*.{yaml,yml,json}', { cwd: path, exclude: (path) => basename(path) === 'node_modules' }),
+/** Returns the files of each folder. It includes subfolders, except hidden ones. */
+export async function searchFolders(
+  paths: readonly string[],
+): Promise<ReadonlyMap<string, readonly string[]>> {
+  const folders = new Map<string, readonly string[]>()
+  for (const path of paths) {
+    if (path === '-' || !(await stat(path).catch(() => undefined))?.isDirectory()) continue
+    const exclude = (each: string) => basename(each) === 'node_modules'
+    const found = await Array.fromAsync(glob('**/*.{yaml,yml,json}', { cwd: path, exclude }))
+    folders.set(
+      path,
+      found.toSorted().map((file) => join(path, file)),
     )
-    return found.length > 0 ? found.toSorted().map((file) => join(path, file)) : path
-  })
-  return expanded.flat()
+  }
+  return folders
 }

@@ -70,6 +70,14 @@ describe('--person', () => {
       }
       const PENDING = applied('False', 'Pending')
       expect(await holders([OF_BOB, OF_EVE], PENDING)).toEqual(['bob MayWork', 'eve MayWork'])
+      const sinceOutage = [
+        OF_BOB,
+        { ...OF_BOB, by: 'lee' },
+        { operation: 'Revoke', at: AT, by: 'sam' },
+        OF_EVE,
+      ]
+      expect(await holders(sinceOutage, PENDING)).toEqual(['bob MayWork', 'lee MayWork', 'eve MayWork'])
+      expect((await reviewEve(sinceOutage, { conditions: PENDING })).passwords).toHaveLength(1)
       expect(await holders([OF_BOB, OF_BOB], PENDING)).toEqual(['bob MayWork'])
       expect(await holders([OF_BOB, OF_EVE], applied('True', 'Applied'))).toEqual(['bob Works'])
     })

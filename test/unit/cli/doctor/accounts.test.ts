@@ -532,3 +532,14 @@ describe('an account that belongs to a CredentialTemplate', () => {
     moveConsentToTemplate,
   )
 })
+
+test.each([
+  ['Mint', []],
+  ['Revoke', [expect.stringMatching(/^warning accounts .* has not applied the revocation yet/)]],
+])('a %s that an AccountSet has not applied for a minute', async (operation, expected) => {
+  const cluster = createCluster('knative')
+  addAccountSet(cluster, 'db', {})
+  account(cluster).metadata.labels[`delivery.${PREFIX}account-set`] = 'orders'
+  mint(cluster, undefined, operation)
+  expect((await complaints(cluster)).filter((line) => line.includes('not applied'))).toEqual(expected)
+})
