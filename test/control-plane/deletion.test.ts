@@ -45,12 +45,17 @@ afterAll(() => place?.stop())
 function runOperator(namespace: string, clusterId?: string, fetch = asOperator) {
   const stopping = new AbortController()
   const outcomes: unknown[] = []
+  let isLocking = false
   const operator = startOperator({
     now: Date.now,
     log: (_level, event, { outcome }) => void (event === 'account_set_deleted' && outcomes.push(outcome)),
     fetch,
     cluster: { ...createCluster(fetch), ...(clusterId && { getId: async () => clusterId }) },
-    openDatabase,
+    openDatabase(endpoint) {
+      // Only the work after a deletion sets this, once the last reconciliation has ended.
+      isLocking ||= endpoint.createDatabase === false
+      return openDatabase(endpoint)
+    },
     findUsernameProblem,
     instance: 'test',
     resyncMs: RESYNC_MS,
@@ -63,7 +68,7 @@ function runOperator(namespace: string, clusterId?: string, fetch = asOperator) 
   }
   onTestFinished(stop)
   const reports = (...expected: readonly string[]) => expect.poll(() => outcomes, SOON).toEqual(expected)
-  return { stop, reports, sets: operator.sets }
+  return { stop, reports, sets: operator.sets, isLocking: () => isLocking }
 }
 
 /** Binds a new user as a restricted installation binds the operator. */
@@ -424,8 +429,10 @@ describe.each(ENGINES)('on $engine', { timeout: 300_000 }, ({ engine, start, pri
       site.network.set('resets')
       await site.reaches('Unreachable')
       for (const account of ['rotated-a', 'ended-a', 'ended-b']) await site.revoke(account)
+      expect(site.operator.isLocking()).toBe(false)
       await site.remove()
-      await expect.poll(site.operator.sets, SOON).toEqual([])
+      // A reconciliation that is still running would apply the revocation, which terminates every session of its user.
+      await expect.poll(site.operator.isLocking, SOON).toBe(true)
       site.network.set('forwards')
       await site.operator.reports('Locked')
       expect(await accessOf(...holders.slice(1))).toEqual([IN, OUT, OUT])

@@ -330,6 +330,7 @@ describe('leaks', () => {
   test.each<readonly BlockId[]>([
     ['#teams-offboard', '#leak-member', '#leak-person', '#leak-login-by-hand'],
     ['#leak-everything'],
+    ['#leak-database'],
   ])('while the operator is down, every revocation is stored before %s fails', async (...recipes) => {
     const holders = [
       ...[await holdMember('maria'), await holdMember('jane')],
@@ -338,6 +339,7 @@ describe('leaks', () => {
     await place.withoutOperator(async () => {
       const results = await Promise.all(recipes.map((id) => attempt(onCall, codeOf(id))))
       expect(results).toMatchObject(recipes.map(() => ({ code: 8 })))
+      for (const id of recipes) ran.add(id)
       for (const holder of holders) expect(await holder.isIn()).toBe(true)
     })
     for (const holder of holders) await expect.poll(() => holder.expectOut(), SOON).toBeUndefined()

@@ -470,6 +470,18 @@ test('without permission to read Secrets, rotate --leaked relies on the password
   expect(await site.canLogIn(leaked)).toBe(false)
 })
 
+test('--account-set ends every password, and its advice brings the application back', async () => {
+  const minted = await inShell(`${environment()}kubectl mint -n db orders.analysts --wait -o json`)
+  const old = [await delivered(), JSON.parse(minted.stdout).status]
+  const { code, stderr } = await inShell(`${environment()}${codeOf('#leak-database')}`)
+  expect([code, stderr]).toEqual([0, expect.stringContaining('cannot revoke the admin user')])
+  expect(await Promise.all(old.map((login) => site.canLogIn(login)))).toEqual([false, false])
+  expect(await inShell(`${environment()}${/mintonce rotate .*/.exec(stderr)?.[0]}`)).toMatchObject({
+    code: 0,
+  })
+  expect(await site.canLogIn(await delivered())).toBe(true)
+})
+
 test('the Login controller notices a revocation long before its resync', async () => {
   const { active } = (await get('-n shop login orders')).status
   expect((await inShell(`${environment()}kubectl revoke -n db ${active.name}`)).code).toBe(0)

@@ -210,5 +210,6 @@ test('no password or verifier is in a log, an Event or a status', async () => {
 
 test('all three components work when restricted to selected namespaces, and cannot read other namespaces', async () => {
   await expectConfinedAndWorking(page)
-  expect(page.left()).toEqual([])
+  // test/control-plane/whole-database.test.ts runs that block.
+  expect(page.left()).toEqual(['#retire-accounts'])
 })
