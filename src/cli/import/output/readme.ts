@@ -173,6 +173,7 @@ function describeAbandoning(proposal: Proposal): readonly string[] {
   const removeLogins = applications.map(({ namespace, login }) =>
     kubectl('-n', namespace, 'delete', '--ignore-not-found', `login/${login}`, `secret/${login}`),
   )
+  const credentials = listNewCredentials(proposal)
   const terminates = applications.some(({ strategy }) => strategy === 'dual-password')
   const interruption =
     ' This terminates all sessions of the kept user and briefly rejects new ones, so the application must reconnect.'
@@ -188,12 +189,7 @@ function describeAbandoning(proposal: Proposal): readonly string[] {
       ),
       ...shellStep(
         `Revoke the new passwords.${terminates ? interruption : ''}`,
-        // All revocations are stored first, so that a failed wait cannot leave one out.
-        ['--wait=0', '--wait=5m'].flatMap((wait) =>
-          listNewCredentials(proposal).map((credential) =>
-            kubectl('revoke', '-n', namespace, credential, wait),
-          ),
-        ),
+        credentials.length > 0 ? [kubectl('revoke', '-n', namespace, ...credentials, '--wait=5m')] : [],
       ),
       ...shellStep(
         'Delete the AccountSet, and then its account Secrets. If you have added accounts, revoke their passwords first, because they would keep working.',
