@@ -93,8 +93,9 @@ test('the report includes namespaced and cluster-wide bindings, and omits other 
   await kubectl('-n db create rolebinding minters --clusterrole=mintonce:mint --user=jane --group=oncall')
   onTestFinished(async () => void (await kubectl('-n db delete rolebinding minters')))
   const list = await page.run('#checklist-bindings')
-  expect(list).toMatch(/^User jane +mint all +db +minters\nGroup oncall +mint all +db +minters$/m)
-  expect(list).toMatch(/^Group system:masters +everything +\* +cluster-admin$/m)
+  for (const subject of ['User jane', 'Group oncall'])
+    expect(list).toMatch(new RegExp(`^${subject} +mint all +orders/app +owner.* db +minters$`, 'm'))
+  expect(list).toMatch(/^Group system:masters +everything +\* +\* +\* +cluster-admin$/m)
   expect(list).not.toContain('mintonce:engines')
 })
 
