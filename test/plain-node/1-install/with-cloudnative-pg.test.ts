@@ -6,7 +6,9 @@ import { startDoctor } from '../examine.ts'
 import { EXAMPLES, withCloudNativePg, withoutMintonce } from '../states.ts'
 
 beforeAll(async () => {
-  await Promise.all([withoutMintonce(), withCloudNativePg()])
+  // The removal deletes Clusters if their CRD exists, which fails until that is served.
+  await withoutMintonce()
+  await withCloudNativePg()
   await kubectl(`delete --ignore-not-found --cascade=foreground -f ${EXAMPLES}/postgres.yaml`)
 })
 
