@@ -93,7 +93,7 @@ describe('kubectl logs in', () => {
     const { mint, url, received } = await server()
     expect(await mint({ cluster: { server: `${url}/k8s/c-1` }, args })).toEqual(MINTED)
     expect(received[0]?.url).toBe(
-      `/k8s/c-1/apis/${ISSUED.apiVersion}/namespaces/default/credentials/web/mint`,
+      `/k8s/c-1/apis/${ISSUED.apiVersion}/namespaces/default/credentials/web/mint?fieldValidation=Strict`,
     )
   })
 
