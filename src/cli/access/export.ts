@@ -7,11 +7,12 @@ import type { Database, Grant, Report } from './report.ts'
 /** The control and bidirectional characters that `JSON.stringify` leaves as they are. A terminal would act on them. */
 const UNESCAPED = /[\u007f-\u009f\u202a-\u202e\u2066-\u2069]/g
 
+/** The text has no final newline, because appending one would copy megabytes. */
 export const toJson = (report: Report): string =>
-  `${JSON.stringify(report, undefined, 2).replace(
+  JSON.stringify(report, undefined, 2).replace(
     UNESCAPED,
     (character) => `\\u${character.charCodeAt(0).toString(16).padStart(4, '0')}`,
-  )}\n`
+  )
 
 /** The columns. Add new ones at the end, because spreadsheets and scripts may depend on their position. */
 const HEADINGS = [

@@ -30,6 +30,7 @@ export async function runAccess(command: AccessCommand): Promise<number> {
   const width = process.stdout.columns || undefined
   const format = { table: () => toTable(report, width), json: () => toJson(report), csv: () => toCsv(report) }
   process.stdout.write(format[command.output]())
+  if (command.output === 'json') process.stdout.write('\n')
   for (const gap of report.gaps) printError(visible(`the report is incomplete: ${toSentence(gap)}`))
   await mintService.advise()
   return report.isComplete ? 0 : 1
