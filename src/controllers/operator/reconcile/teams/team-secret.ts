@@ -34,6 +34,7 @@ import {
 import { fitsExceptForMove, isMoving, publishAddress, withoutMove } from '../../kubernetes/address.ts'
 import type { OperatorCluster } from '../../kubernetes/cluster.ts'
 import { ownerOf } from '../desired-state.ts'
+import { skip } from '../login-notes.ts'
 import { findMissingDatabase } from '../moves.ts'
 import type { Answer } from '../status.ts'
 
@@ -68,7 +69,6 @@ const declareTeam = (set: AccountSet, team: TeamSpec, forClients: ForClients): D
     [LOCKED_AT]: undefined,
     [MAX_TTL]: withoutDays(team.maxTTL),
     [NOT_AFTER]: endDateOf(team),
-    [ACCESS]: describeAccess(team),
     [REQUIRE_REASON]: team.requireReason ? 'true' : undefined,
     ...declareForClients(set, forClients),
   },
@@ -112,7 +112,8 @@ export async function writeTeamSecret(
     if (problem) return { ...team, secret: undefined, problem }
     const declaration = withoutMove({ ...team, secret: found })
     if (found && fitsDeclaration(found, declaration)) return { ...team, secret: found }
-    const written = await cluster.writeSecret(withDeclaration(stored ?? empty, declaration))
+    const noted = withDeclaration(stored ?? empty, declareAccess(team))
+    const written = await cluster.writeSecret(withDeclaration(noted, declaration))
     return { ...team, secret: summarizeSecret(written) }
   } catch (error) {
     return withFailedCall(team, error)
@@ -134,6 +135,20 @@ export async function moveTeam(
   } catch (error) {
     return withFailedCall(team, error)
   }
+}
+
+/** This is no part of the team's declaration, so that a change of its privileges never waits for a write or a reread. */
+const declareAccess = ({ spec, declaration }: ListedTeam): Declaration => ({
+  username: declaration.username,
+  annotations: { [ACCESS]: describeAccess(spec) },
+})
+
+/** Notes the team's access level after the sweep, as `noteAccess` does for an entry. */
+export async function noteTeamAccess(cluster: OperatorCluster, team: ListedTeam): Promise<ListedTeam> {
+  const declaration = declareAccess(team)
+  if (!team.secret || fitsDeclaration(team.secret, declaration)) return team
+  const written = await publishAddress(cluster, team.secret, declaration).catch(skip)
+  return written ? { ...team, secret: written } : team
 }
 
 function withFailedCall(team: ListedTeam, error: unknown): ListedTeam {

@@ -37,6 +37,7 @@ import {
   type ListedTeam,
   listTeams,
   moveTeam,
+  noteTeamAccess,
   writeTeamSecret,
 } from './team-secret.ts'
 
@@ -148,6 +149,8 @@ export async function beginTeams(
     findMoving: () => teams.filter(isMoving),
     async finish(answer) {
       for (const [index, team] of teams.entries()) teams[index] = await moveTeam(cluster, team, answer)
+      if (awaited.length === 0 && !('problem' in answer))
+        for (const [index, team] of teams.entries()) teams[index] = await noteTeamAccess(cluster, team)
       if ('results' in answer) await finishTurns(context, turns, answer)
       return report(context, teams, answer, deletionProblems)
     },

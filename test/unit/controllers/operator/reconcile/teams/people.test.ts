@@ -54,6 +54,14 @@ describe("a team's Secret", () => {
     })
   })
 
+  test('notes new privileges, without a list of the Secrets', async () => {
+    const world = createTeamPlace({ memberOf: ['readers'] })
+    await world.settle()
+    world.setTeam({ memberOf: [], role: 'app' })
+    expect(await world.settle()).not.toContain('list')
+    expect(world.secret('analysts').metadata.annotations[`delivery.${KEY}access`]).toBe('role app')
+  })
+
   test('follows the spec and is restored after an edit or a deletion, without affecting member Secrets', async () => {
     const { world, jane } = await withJaneAndJoe()
     const readMaxTtl = () => world.secret('analysts').metadata.annotations[`${KEY}max-ttl`]
