@@ -214,12 +214,13 @@ async function checkLogins(
   memory.orphans = await followOrphans(services, work, memory.orphans)
   const noted = await noteLogins(services, work, memory.failedNotes)
   memory.failedNotes = noted.failed
+  const rows = { statuses: noted.statuses, teams: previous.teams }
   // Without an answer, the rows are those of an earlier spec.
-  const statuses =
+  const { statuses, teams } =
     'problem' in previous.answer
-      ? noted.statuses
-      : await noteAccess(services.cluster, { ...work, statuses: noted.statuses })
-  return { ...previous, statuses: withoutUnawaitedSessions(served, statuses, lastStatus) }
+      ? rows
+      : await noteAccess(services.cluster, { ...work, ...rows, findTeamNote: teamWork.findNote })
+  return { ...previous, teams, statuses: withoutUnawaitedSessions(served, statuses, lastStatus) }
 }
 
 interface AfterRemovals extends AfterMoves {

@@ -35,7 +35,7 @@ export async function writeSecrets(cluster: OperatorCluster, set: AccountSet, pl
 const markNewSecret = (item: Listed): Listed => (item.secret ? item : { ...item, hasNewSecret: true })
 
 async function writeSecret(cluster: OperatorCluster, set: AccountSet, item: Listed): Promise<Item> {
-  const empty = withDeclaration(emptySecret(set, item.credential), declareAccess(item))
+  const empty = withDeclaration(emptySecret(set, item.credential), declareAccess(item.username, item.account))
   const { name } = empty.metadata
   const stored = await cluster.getSecret({ namespace: set.metadata.namespace, name })
   const found = stored && summarizeSecret(stored)

@@ -37,6 +37,8 @@ export interface ScheduledMember extends Person {
   readonly hasReturned?: boolean
   /** Whether a revocation has been applied since the member's last mint. Unlike `lastResult`, it outlasts a failed check. */
   wasRevoked?: boolean
+  /** Whether a sweep has tried to lock the member ahead of their batch. */
+  isLockTried?: boolean
   retry?: { readonly count: number; readonly at: number } | undefined
 }
 

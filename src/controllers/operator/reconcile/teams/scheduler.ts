@@ -3,12 +3,11 @@
  * or a revocation never waits for a thousand other members. A round checks every member, and has `teams.ts` search the
  * database for users that have lost their Secret. Losing this state costs only time.
  *
+ * Revoked members who do not fit in the batch are locked at once, and the rest of their revocation waits for their batch.
  * A reconciliation that has a password or a revocation to apply defers all routine work, for at most `MAX_DEFERRAL_MS`.
  */
 
 import { backOff } from '../../../../core/back-off.ts'
-import { endDateOf } from '../../../../credentials/secret/end-date.ts'
-import { hasPassed } from '../../../../credentials/secret/expiry-time.ts'
 import type { AccountSet } from '../../../../k8s/crds/account-set.ts'
 import type { AccountSecret } from '../../kubernetes/account-secret.ts'
 import { createMembers, type MemberResult, type ScheduledMember } from './members.ts'
@@ -46,18 +45,18 @@ export function createScheduler(resyncMs: number) {
 
   /**
    * Updates the round and the members at the start of a reconciliation. `secrets` are all the Secrets with a team label.
-   * `clusterNow` is by the API server's clock.
+   * `ended` names the teams whose end date has passed.
    */
   function beginReconcile(
     set: AccountSet,
     secrets: readonly AccountSecret[],
     now: number,
-    clusterNow = now,
+    ended: readonly string[] = [],
   ): void {
     startRoundIfDue(set, now)
     const { hasLostSecret } = members.update(set, secrets)
     if (hasLostSecret) search.onSecretLost(now)
-    expireMembers(set, members.all(), clusterNow)
+    expireMembers(ended, members.all())
     deferral.update(members.all().some(isAwaited), now)
   }
 
@@ -126,7 +125,7 @@ export function createScheduler(resyncMs: number) {
     /** Whether the team may have a user without a Secret that is not locked yet. */
     mayHaveLostMembers: (name: string): boolean =>
       search.mayHaveLostSecret() || members.all().some(({ team, secret }) => team === name && !secret),
-    findAwaited: (): readonly ScheduledMember[] => findAwaited(members.all()),
+    findAwaited: () => findAwaited(members.all()),
     findDue: (set: AccountSet, now: number): readonly ScheduledMember[] =>
       deferral.isActive() ? [] : findDue(set, round, members.all(), now),
     /** The delay until a reconciliation has something to do. */
@@ -137,16 +136,16 @@ export function createScheduler(resyncMs: number) {
 
 /** Returns a function that makes the members of a team urgent, once, when its end date has passed. */
 function trackEndDates() {
-  let ended: readonly string[] = []
-  return ({ spec: { teams = [] } }: AccountSet, members: readonly ScheduledMember[], now: number): void => {
-    const before = ended
-    ended = teams.filter((team) => hasPassed(endDateOf(team), now)).map(({ name }) => name)
+  let before: readonly string[] = []
+  return (ended: readonly string[], members: readonly ScheduledMember[]): void => {
     const due = ended.filter((name) => !before.includes(name))
+    before = ended
     for (const member of members) {
       const isLive = member.secret?.password.is === 'live' && !member.lastResult?.expiredAt
       if (!isLive || !due.includes(member.team)) continue
       delete member.lastResult
       member.round = undefined
+      member.isLockTried = false
     }
   }
 }
@@ -203,13 +202,16 @@ const isRoundOver = (round: Round, members: readonly ScheduledMember[], now: num
 /** Orders numeric strings. `localeCompare` with options would create a collator for each comparison. */
 const { compare: compareVersions } = new Intl.Collator('en', { numeric: true })
 
-/** Returns the next batch of awaited members. Revocations come first, and within each group the newest Secrets. */
-function findAwaited(members: readonly ScheduledMember[]): readonly ScheduledMember[] {
+/**
+ * Returns the next batch of awaited members, and those behind it. Revocations come first, and
+ * within each group the newest Secrets.
+ */
+function findAwaited(members: readonly ScheduledMember[]) {
   const rank = ({ secret }: ScheduledMember) => Number(secret?.password.is === 'live')
-  return members
+  const awaited = members
     .filter(isAwaited)
     .sort((a, b) => rank(a) - rank(b) || compareVersions(b.version, a.version))
-    .slice(0, BATCH.awaited)
+  return { batch: awaited.slice(0, BATCH.awaited), backlog: awaited.slice(BATCH.awaited) }
 }
 
 /**

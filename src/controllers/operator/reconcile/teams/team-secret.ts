@@ -3,7 +3,6 @@
 import { TEAM_LABEL } from '../../../../core/labels.ts'
 import { withoutDays } from '../../../../core/text.ts'
 import { SECRET_SUFFIX } from '../../../../credentials/naming.ts'
-import { ACCESS } from '../../../../credentials/secret/access.ts'
 import { endDateOf, NOT_AFTER } from '../../../../credentials/secret/end-date.ts'
 import { MAX_TTL } from '../../../../credentials/secret/expiry-time.ts'
 import { LOCKED_AT } from '../../../../credentials/secret/locked-at.ts'
@@ -13,12 +12,7 @@ import { teamCredential } from '../../../../credentials/team/names.ts'
 import { TEAM_FORMAT, TEAM_OWNER } from '../../../../credentials/team/secrets.ts'
 import { SERVERS } from '../../../../databases/index.ts'
 import { CallError } from '../../../../k8s/client/call-error.ts'
-import {
-  type AccountSet,
-  describeAccess,
-  type TeamSpec,
-  type TeamStatus,
-} from '../../../../k8s/crds/account-set.ts'
+import type { AccountSet, TeamSpec, TeamStatus } from '../../../../k8s/crds/account-set.ts'
 import type { Secret } from '../../../../k8s/objects.ts'
 import {
   type AccountSecret,
@@ -33,8 +27,8 @@ import {
 } from '../../kubernetes/account-secret.ts'
 import { fitsExceptForMove, isMoving, publishAddress, withoutMove } from '../../kubernetes/address.ts'
 import type { OperatorCluster } from '../../kubernetes/cluster.ts'
+import { declareAccess } from '../access-notes.ts'
 import { ownerOf } from '../desired-state.ts'
-import { skip } from '../login-notes.ts'
 import { findMissingDatabase } from '../moves.ts'
 import type { Answer } from '../status.ts'
 
@@ -112,7 +106,7 @@ export async function writeTeamSecret(
     if (problem) return { ...team, secret: undefined, problem }
     const declaration = withoutMove({ ...team, secret: found })
     if (found && fitsDeclaration(found, declaration)) return { ...team, secret: found }
-    const noted = withDeclaration(stored ?? empty, declareAccess(team))
+    const noted = withDeclaration(stored ?? empty, declareTeamAccess(team))
     const written = await cluster.writeSecret(withDeclaration(noted, declaration))
     return { ...team, secret: summarizeSecret(written) }
   } catch (error) {
@@ -137,19 +131,9 @@ export async function moveTeam(
   }
 }
 
-/** This is no part of the team's declaration, so that a change of its privileges never waits for a write or a reread. */
-const declareAccess = ({ spec, declaration }: ListedTeam): Declaration => ({
-  username: declaration.username,
-  annotations: { [ACCESS]: describeAccess(spec) },
-})
-
-/** Notes the team's access level after the sweep, as `noteAccess` does for an entry. */
-export async function noteTeamAccess(cluster: OperatorCluster, team: ListedTeam): Promise<ListedTeam> {
-  const declaration = declareAccess(team)
-  if (!team.secret || fitsDeclaration(team.secret, declaration)) return team
-  const written = await publishAddress(cluster, team.secret, declaration).catch(skip)
-  return written ? { ...team, secret: written } : team
-}
+/** The note is no part of the team's declaration, so that a change of its privileges never waits for a write or a reread. */
+export const declareTeamAccess = ({ spec, declaration }: ListedTeam): Declaration =>
+  declareAccess(declaration.username, spec)
 
 function withFailedCall(team: ListedTeam, error: unknown): ListedTeam {
   if (!(error instanceof CallError)) throw error

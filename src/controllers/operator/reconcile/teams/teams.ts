@@ -6,7 +6,7 @@
 import { tidy } from '../../../../core/text.ts'
 import { SECRET_SUFFIX } from '../../../../credentials/naming.ts'
 import { teamCredential } from '../../../../credentials/team/names.ts'
-import type { Database } from '../../../../databases/database.ts'
+import type { Backlog, Database } from '../../../../databases/database.ts'
 import {
   type DesiredTeam,
   type DesiredUser,
@@ -20,6 +20,7 @@ import type { AccountSecret } from '../../kubernetes/account-secret.ts'
 import { isMoving } from '../../kubernetes/address.ts'
 import type { OperatorCluster } from '../../kubernetes/cluster.ts'
 import { createReread, type Reread } from '../../kubernetes/rereads.ts'
+import type { Note } from '../access-notes.ts'
 import type { DatabaseOrProblem } from '../database-cache.ts'
 import { ownerOf, privilegesOf } from '../desired-state.ts'
 import { listRemovedTeams } from '../removed-users.ts'
@@ -27,17 +28,18 @@ import { type Revoking, toRevokingPerson } from '../renamed.ts'
 import { announce } from '../report.ts'
 import { clusterNow, type OperatorServices } from '../services.ts'
 import type { Answer, Problem } from '../status.ts'
+import { describeFormerDate, endAtFormerDate, findFormerDate, hasEnded, withoutDate } from './former-date.ts'
 import { type MemberResult, mayStayDropped, type ScheduledMember } from './members.ts'
 import { isLeaving, type Person, personOfUser, rereadPerson, toDesiredPerson } from './person.ts'
 import type { Scheduler } from './scheduler.ts'
 import { findApplied, statusOfListed, statusOfRemoved } from './status.ts'
 import {
+  declareTeamAccess,
   hasItsSecret,
   isTeamSecret,
   type ListedTeam,
   listTeams,
   moveTeam,
-  noteTeamAccess,
   writeTeamSecret,
 } from './team-secret.ts'
 
@@ -66,6 +68,8 @@ export interface TeamWork {
   readonly teams: readonly DesiredTeam[]
   /** The members in this reconciliation's batch. */
   readonly people: readonly DesiredUser[]
+  /** The awaited members behind this batch, whether they are revoked or not. */
+  readonly backlog: Backlog
   /** Whether somebody may be waiting for a member's password to be applied or revoked. */
   readonly isAwaited: boolean
   /** The members in this batch whose Secret has a revocation and is not applied yet. */
@@ -74,6 +78,7 @@ export interface TeamWork {
   readonly getUsernames: () => ReadonlySet<string>
   /** The teams whose Secret still has an earlier address or CA. */
   readonly findMoving: () => readonly ListedTeam[]
+  readonly findNote: (team: string) => Note | undefined
   /**
    * Moves the teams, records each member's result and deletes the Secrets of removed members. Returns the rows of
    * `status.teams`.
@@ -84,10 +89,12 @@ export interface TeamWork {
 export const NO_TEAMS: TeamWork = {
   teams: [],
   people: [],
+  backlog: { list: () => [], onLockTried: () => undefined },
   isAwaited: false,
   revoking: [],
   getUsernames: () => new Set(),
   findMoving: () => [],
+  findNote: () => undefined,
   finish: async () => [],
 }
 
@@ -117,25 +124,45 @@ export async function beginTeams(
   })
   const context = { ...services, set, scheduler, reread }
   const deletionProblems = await deleteRemovedTeams(context, teamSecrets)
+  const listed = listTeams(set, teamSecrets, server)
+  const [now, apiNow] = [services.now(), clusterNow(services)]
+  const ended = listed.filter((team) => hasEnded(team, apiNow)).map(({ spec }) => spec.name)
+  scheduler.beginReconcile(set, teamSecrets, now, ended)
+  const formerDateOf = (team: ListedTeam) => findFormerDate(team, scheduler.all(), apiNow)
+  const formerDates = new Map(listed.map((team) => [team.spec.name, formerDateOf(team)]))
   const teams: ListedTeam[] = []
-  for (const team of listTeams(set, teamSecrets, server))
-    teams.push(await writeTeamSecret(cluster, set, team))
+  for (const team of listed)
+    teams.push(
+      await writeTeamSecret(cluster, set, formerDates.get(team.spec.name) ? withoutDate(team) : team),
+    )
 
-  const now = services.now()
-  scheduler.beginReconcile(set, teamSecrets, now, clusterNow(services))
   if (scheduler.isSearchDue(now) && 'database' in server)
     scheduler.recordSearch(await findLost(context, server.database), now)
-  const awaited = scheduler.findAwaited()
+  function toDesired(member: ScheduledMember): DesiredUser | undefined {
+    const desired = withPastResults(set, member, toDesiredPerson(reread, set, member, now), now)
+    const formerDate = formerDates.get(member.team)
+    return desired && formerDate ? endAtFormerDate(desired, formerDate) : desired
+  }
+  const { batch: awaited, backlog } = scheduler.findAwaited()
   const turns = [...awaited, ...scheduler.findDue(set, now)].map((member) => ({
     member,
-    desired: withPastResults(set, member, toDesiredPerson(reread, set, member, now), now),
+    desired: toDesired(member),
     isLeaving: isLeaving(set, member, now),
   }))
+
+  /** Writes the spec's date to the team Secret if this batch was the last one under the former date. */
+  async function finishFormerDate(team: ListedTeam, { declaration }: ListedTeam): Promise<ListedTeam> {
+    if (!formerDates.get(team.spec.name)) return team
+    const date = formerDateOf(team)
+    if (date) return { ...team, problem: team.problem ?? describeFormerDate(date) }
+    return writeTeamSecret(cluster, set, { ...team, declaration })
+  }
   let usernames: ReadonlySet<string> | undefined
 
   return {
     teams: teams.map(({ spec }) => ({ name: spec.name, ...privilegesOf(spec) })),
     people: turns.flatMap(({ desired }) => desired ?? []),
+    backlog: toBacklog(backlog, toDesired),
     isAwaited: awaited.length > 0,
     revoking: turns.flatMap(({ member: { user, secret, lastResult } }) => {
       const isRevoking =
@@ -147,12 +174,29 @@ export async function beginTeams(
       return usernames
     },
     findMoving: () => teams.filter(isMoving),
+    findNote(name) {
+      const team = teams.find(({ spec }) => spec.name === name)
+      return team?.secret && { secret: team.secret, declaration: declareTeamAccess(team) }
+    },
     async finish(answer) {
-      for (const [index, team] of teams.entries()) teams[index] = await moveTeam(cluster, team, answer)
-      if (awaited.length === 0 && !('problem' in answer))
-        for (const [index, team] of teams.entries()) teams[index] = await noteTeamAccess(cluster, team)
       if ('results' in answer) await finishTurns(context, turns, answer)
+      for (const [index, team] of teams.entries())
+        teams[index] = await finishFormerDate(await moveTeam(cluster, team, answer), listed[index] ?? team)
       return report(context, teams, answer, deletionProblems)
+    },
+  }
+}
+
+function toBacklog(
+  members: readonly ScheduledMember[],
+  toDesired: (member: ScheduledMember) => DesiredUser | undefined,
+): Backlog {
+  const byName = new Map(members.map((member) => [member.user?.username, member]))
+  return {
+    list: () => members.flatMap((member) => (member.isLockTried ? [] : (toDesired(member) ?? []))),
+    onLockTried(username) {
+      const member = byName.get(username)
+      if (member) member.isLockTried = true
     },
   }
 }
