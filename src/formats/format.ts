@@ -34,8 +34,13 @@ type Salt = Uint8Array<ArrayBuffer>
 /** The `readSalt` of a format that uses no random bytes. */
 export const noSalt = (): Salt => new Uint8Array(0)
 
-/** What a format needs to derive a value. `signal` fires when the caller stops waiting. */
-export type DeriveDeps = Pick<Deps, 'randomBytes'> & { readonly signal?: AbortSignal }
+/** What a format needs to derive a value. */
+export interface DeriveDeps extends Pick<Deps, 'randomBytes'> {
+  /** Fires when the caller stops waiting. */
+  readonly signal?: AbortSignal
+  /** Nobody will learn the password, as in a revocation. Any well-formed value that no known password matches will do. */
+  readonly isDiscarded?: boolean
+}
 
 /** The format that a definition names: a built-in one, or a webhook, which can fail. */
 export interface NamedFormat extends Omit<Format, 'derive' | 'readSalt'> {

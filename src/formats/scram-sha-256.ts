@@ -6,6 +6,7 @@ import type { Format } from './format.ts'
 
 const ITERATIONS = 4096
 const SALT_BYTES = 16
+const KEY_BYTES = 32
 
 /**
  * PostgreSQL's SCRAM verifier (RFC 5802, RFC 7677):
@@ -23,8 +24,13 @@ export const scramSha256: Format = {
     /^SCRAM-SHA-256\$4096:[A-Za-z0-9+/]{21}[AQgw]==\$[A-Za-z0-9+/]{42}[AEIMQUYcgkosw048]=:[A-Za-z0-9+/]{42}[AEIMQUYcgkosw048]=$/,
   // Slightly broader than `get_password_type` in `src/backend/libpq/crypt.c`.
   takenForStored: /^(md5[0-9a-f]{32}$|SCRAM-SHA-256\$)/,
-  derive: async ({ password }, { randomBytes }) =>
-    scramVerifier(password, randomBytes(SALT_BYTES), ITERATIONS),
+  async derive({ password }, { randomBytes, isDiscarded }) {
+    const salt = randomBytes(SALT_BYTES)
+    // Random bytes cannot be told from the result of PBKDF2, which takes a third of a revocation's CPU time.
+    return isDiscarded
+      ? toVerifier(randomBytes(KEY_BYTES), salt, ITERATIONS)
+      : scramVerifier(password, salt, ITERATIONS)
+  },
   readSalt: (stored) => fromBase64(stored.split(/[:$]/)[2] ?? ''),
 }
 
@@ -34,7 +40,10 @@ export async function scramVerifier(
   salt: Uint8Array<ArrayBuffer>,
   iterations: number,
 ): Promise<string> {
-  const salted = await pbkdf2Sha256(await preparedBytes(password), salt, iterations)
+  return toVerifier(await pbkdf2Sha256(await preparedBytes(password), salt, iterations), salt, iterations)
+}
+
+function toVerifier(salted: Uint8Array, salt: Uint8Array, iterations: number): string {
   const storedKey = sha256(hmacSha256(salted, utf8('Client Key')))
   const serverKey = hmacSha256(salted, utf8('Server Key'))
   return `SCRAM-SHA-256$${iterations}:${salt.toBase64()}$${storedKey.toBase64()}:${serverKey.toBase64()}`

@@ -114,7 +114,13 @@ async function writePassword(
   const secretName = member?.secretName ?? `${name}${SECRET_SUFFIX}`
   const password = generatePassword(deps)
   const hashing = { randomBytes: deps.randomBytes, signal: options.signal }
-  const stored = await deriveStored(format, { username, password }, hashing, { valuesPath })
+  const isDiscarded = options.operation === 'Revoke'
+  const stored = await deriveStored(
+    format,
+    { username, password },
+    { ...hashing, isDiscarded },
+    { valuesPath },
+  )
   if (!stored.ok) return options.signal.aborted ? fail({ reason: 'caller_gone' }) : stored
 
   const entry = newEntry(options, account, kube.serverNow(), describeWrite(account, format, stored.value))

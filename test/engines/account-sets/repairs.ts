@@ -134,14 +134,17 @@ function testRenames(kit: Kit): void {
     },
   )
 
-  test('locks a renamed team member before their revocation is applied', async () => {
-    const set = await createSet(kit)
-    const [jane, newName] = [await set.mintPerson('jané_%'), `${set.name}_new`]
-    await kit.asAdmin(rename(jane.username, newName))
-    jane.revoke()
-    await set.reconcile()
-    expect([jane.isApplied(), await jane.works(newName)]).toEqual([true, false])
-  })
+  test.for(['jané_%', 'a"b\\'])(
+    'locks the renamed team member %s before their revocation is applied',
+    async (person) => {
+      const set = await createSet(kit)
+      const [jane, newName] = [await set.mintPerson(person), `${set.name}_new`]
+      await kit.asAdmin(rename(jane.username, newName))
+      jane.revoke()
+      await set.reconcile()
+      expect([jane.isApplied(), await jane.works(newName)]).toEqual([true, false])
+    },
+  )
 
   test('locks a renamed team member who has minted again since their revocation', async () => {
     const set = await createSet(kit)

@@ -28,6 +28,17 @@ test('agrees with another implementation on very long and unusual passwords', as
   }
 })
 
+test('the value for a discarded password is well-formed, and its keys depend on more than the salt', async () => {
+  const password = 'Zq3xN8vT1mKc7LrW5dYp0HsB2gJf9EaU'
+  const salt = new Uint8Array(16)
+  const withFixedSalt = (count: number) => (count === salt.length ? salt : randomBytes(count))
+  const discard = () =>
+    scramSha256.derive({ username: 'web', password }, { randomBytes: withFixedSalt, isDiscarded: true })
+  const [first, second] = [await discard(), await discard()]
+  expect(first).toMatch(scramSha256.canonical)
+  expect(first).not.toBe(second)
+})
+
 test.each(['nul\0', ''])('rejects %j, which no client could send', async (password) => {
   await expect(derive(password)).rejects.toThrow(TypeError)
 })
