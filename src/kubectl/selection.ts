@@ -55,13 +55,17 @@ export function wrongSelection(verb: PluginVerb, given: Args): string | undefine
   return wrongCount(verb, given) ?? wrongName(verb, given)
 }
 
+const isOneWord = (text: string): boolean => !/\s/.test(text)
+
 /** Without quotes, the words of a token command look like names, and they can hold a secret. */
-const mayQuoteToken = ({ values }: Args): boolean =>
-  values.get('token-command')?.some((command) => !/\s/.test(command)) === true
+const mayQuoteToken = ({ values }: Args): boolean => values.get('token-command')?.some(isOneWord) === true
+
+export const countNamesNeeded = ({ values }: Args): number =>
+  values.has('person') || values.has('account-set') ? 0 : 1
 
 function wrongCount(verb: PluginVerb, given: Args): string | undefined {
   const { values, positionals, startsWithDashes } = given
-  const expected = values.has('person') || values.has('account-set') ? 0 : 1
+  const expected = countNamesNeeded(given)
   if (verb === 'revoke' && positionals.length < expected)
     return 'a credential is missing: give its name, such as orders.analysts'
   if (positionals.length <= expected) return undefined
@@ -69,6 +73,9 @@ function wrongCount(verb: PluginVerb, given: Args): string | undefined {
     return 'too many arguments: give one credential, and put the command of --token-command in quotes'
   if (verb === 'revoke' && given.hasWordsAfterDashes && !startsWithDashes)
     return 'kubectl revoke runs no command: leave out "--" and what follows it'
+  // Most Credentials have a dot in their name, and the words of a reason have none.
+  if (values.get('reason')?.some(isOneWord) && positionals.some((each) => !/[./]/.test(each)))
+    return 'too many arguments: put the text of --reason in quotes, or give each name as NAMESPACE/NAME'
   if (verb === 'revoke') return values.has('everyone') ? 'one team at a time with --everyone' : undefined
   return startsWithDashes
     ? 'a credential is missing: give its name before "--"'
