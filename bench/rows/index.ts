@@ -7,7 +7,7 @@ import { cluster } from './cluster.ts'
 import { confirmed, confirmedAgainstRelease } from './confirmed.ts'
 import { direct } from './direct.ts'
 import { distantPooler } from './distant-pooler.ts'
-import { everyone, everyoneOfRelease } from './everyone.ts'
+import { everyone } from './everyone.ts'
 import { convert, expiry, list, sweep } from './fleet.ts'
 import { formats } from './formats.ts'
 import { idle } from './idle.ts'
@@ -37,7 +37,6 @@ export const IN_PROCESSES: Readonly<Record<string, Row>> = {
   confirmed,
   'confirmed-release': confirmedAgainstRelease,
   everyone,
-  'everyone-release': everyoneOfRelease,
   start,
   direct,
   formats,

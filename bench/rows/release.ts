@@ -107,7 +107,7 @@ async function startSide(bench: Bench, place: AccountSetPlace, side: Side) {
   })
   bench.atEnd(operator.stop)
   const group = await startMintService(bench, place, side)
-  const mint = await createTeam(bench, place, namespace, size, group)
+  const { mintNext: mint } = await createTeam(bench, place, namespace, size, group)
 
   const timeMint = () =>
     timed(async () => {

@@ -8,7 +8,7 @@ import { type Bench, forEach, numbered, until } from '../measure.ts'
 
 type Place = Pick<AccountSetPlace, 'admin' | 'plane'>
 
-/** Makes an AccountSet with one team, whose people have each minted once. Returns a mint by the next of them. */
+/** Makes an AccountSet with one team, whose people have each minted once. */
 export async function createTeam(bench: Bench, place: Place, namespace: string, size: number, group = GROUP) {
   bench.doing(`creating a team of ${size}`)
   const set = `of-${size}`
@@ -34,16 +34,18 @@ export async function createTeam(bench: Bench, place: Place, namespace: string, 
     if (!minted.ok) throw new Error(minted.failure.message)
     return { ...minted.value.status, revoke: () => client.revoke(address, options) }
   }
-  await forEach(numbered('person', size), (person) => mintAs(person))
+  const mintAll = () => forEach(numbered('person', size), (person) => mintAs(person))
+  await mintAll()
   await until(
     'all people are applied',
     async () => (await readTeam())?.appliedVersions?.split(' ').length === size,
   )
   let turn = 0
-  return (options?: IssueOptions) => {
+  function mintNext(options?: IssueOptions) {
     turn += 1
     return mintAs(`person${turn % size}`, options)
   }
+  return { set, readTeam, mintAll, mintNext }
 }
 
 export function clientOf({ plane }: Place, person: string, group: string) {

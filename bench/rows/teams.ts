@@ -20,8 +20,8 @@ export const teams: Row = async (bench) => {
 
   async function measureAll(): Promise<readonly Figure[]> {
     const [few, many] = bench.isQuick ? [1, 2] : [10, 1000]
-    const small = await createTeam(bench, place, NAMESPACE, few)
-    const large = await createTeam(bench, place, NAMESPACE, many)
+    const { mintNext: small } = await createTeam(bench, place, NAMESPACE, few)
+    const { mintNext: large } = await createTeam(bench, place, NAMESPACE, many)
     const logins = await inPairs(
       bench,
       { rounds: 27, warmUp: 3, pauseMs: 300 },
@@ -34,7 +34,10 @@ export const teams: Row = async (bench) => {
 }
 
 /** A refused login costs the server as much as a good one, so this asks the catalog until a verifier has been written. */
-async function timeLaterMint(mint: Awaited<ReturnType<typeof createTeam>>, server: DatabaseServer) {
+async function timeLaterMint(
+  mint: Awaited<ReturnType<typeof createTeam>>['mintNext'],
+  server: DatabaseServer,
+) {
   const [before] = await server.asAdmin('SELECT txid_current() AS id')
   return timed(async () => {
     const { username = '', password = '' } = await mint()
