@@ -56,6 +56,24 @@ function testPeople(kit: Kit): void {
   const privileges = isPostgresql ? { role: 'app' } : { privileges: ['SELECT'] }
   const WHO = `SELECT ${isPostgresql ? 'session_user' : "SUBSTRING_INDEX(CURRENT_USER(), '@', 1)"} AS name`
 
+  test('locks the members behind the first batch at a past date, and keeps them out if it is removed', async () => {
+    const team = await createTeam(kit, privileges)
+    // The newest hundred are the first batch.
+    const jane = await team.mint('jane')
+    const verifier = await kit.verifierOf(newPassword())
+    for (let index = 0; index < 100; index += 1) team.member(`person-${index}`).mint(verifier)
+    await team.settle()
+    const session = await jane.connect()
+
+    team.setTeam({ ...privileges, notAfter: '2020-01-01T00:00:00Z' })
+    await team.reconcile()
+    expect([await jane.isAdmitted(), jane.isApplied()]).toEqual([false, false])
+    await expect.poll(() => isAlive(session)).toBe(false)
+    team.setTeam(privileges)
+    await team.settle()
+    expect([await jane.isAdmitted(), team.ready().status]).toEqual([false, 'True'])
+  })
+
   test('grants its access level to each member, and applies a change to all of them', async () => {
     const shop = await createShop(kit, { createDatabase: true })
     const owner = await shop.add({ access: 'owner' })

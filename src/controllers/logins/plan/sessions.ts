@@ -12,7 +12,9 @@ import { type IntactDelivery, type LoginStep, type ObservedState, stopWith } fro
 
 /**
  * How many of the operator's session checks the Login controller must see before it trusts a count of zero. The first two
- * may have started before the last old pod terminated.
+ * may have started before the last old pod terminated, or before the delivery. The operator checks every two seconds, so
+ * this takes up to four, even if no old pod is found: one may have just gone, and a client outside the cluster may have
+ * connected since the check that the status shows. Revoking on an older count would terminate that client's session.
  */
 export const CHECKS_NEEDED = 3
 

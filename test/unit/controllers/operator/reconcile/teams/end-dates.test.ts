@@ -3,6 +3,7 @@ import { afterEach, beforeEach, expect, test, vi } from 'vitest'
 import { createEndDateTimers } from '../../../../../../src/controllers/operator/reconcile/end-date-timers.ts'
 import { trackQuiet } from '../../../../../../src/controllers/operator/reconcile/quiet.ts'
 import { toTimestamp } from '../../../../../../src/core/text.ts'
+import { readEndDate } from '../../../../../../src/credentials/secret/end-date.ts'
 import { JANE, readyWorld } from '../../../../../support/in-memory/operator-world.ts'
 import { DAY_MS, HOUR_MS } from '../../../../../support/in-memory/team-world.ts'
 import { accessOf, IN, OUT, readyTeam, type TeamPlace, withJaneAndJoe, writesIn } from './place.ts'
@@ -38,6 +39,89 @@ test('every member is locked at the date, without waiting for the next round, an
   expect(people.filter(({ canLogIn }) => canLogIn())).toEqual([])
   expect(world.team()?.expired?.flatMap(({ versions }) => versions.split(' '))).toHaveLength(45)
   expect([world.ready().status, world.set().status?.repairs]).toEqual(['True', undefined])
+})
+
+/** A team of more than two batches, whose past date the operator has just begun to apply. */
+async function beginEnding(beforeCall = (_call: string, _abort: () => void): unknown => undefined) {
+  const world = await readyTeam()
+  const people = world.crowd(230)
+  await world.settle()
+  for (const person of people) person.openSession()
+  const waiting = new AbortController()
+  world.db.beforeCall = (call) => beforeCall(call, () => waiting.abort())
+  endIn(world, -HOUR_MS)
+  await world.reconcile({ ...world.watched(), revocationWaiting: waiting.signal })
+  const countOpen = () => people.filter((person) => person.canLogIn() || person.hasSession()).length
+  const countExpired = () => world.team()?.expired?.flatMap(({ versions }) => versions.split(' ')).length
+  return { world, people, countOpen, countExpired }
+}
+
+const dateIn = (world: TeamPlace) => readEndDate(world.secret('analysts'))
+
+test('the first reconciliation locks a whole large team, reports one batch, and no later one locks again', async () => {
+  const { world, countOpen, countExpired } = await beginEnding()
+  expect([countOpen(), countExpired()]).toEqual([0, 100])
+  world.db.calls.length = 0
+  await world.reconcile()
+  expect(world.db.calls.filter((call) => call.startsWith('tryMutex'))).toHaveLength(100)
+  await world.settle()
+  expect([countExpired(), world.set().status?.repairs]).toEqual([230, undefined])
+})
+
+test('the locks behind the batch give way to a newer revocation, and the next reconciliation continues them', async () => {
+  const { world, countOpen } = await beginEnding((call, abort) => call.startsWith('change') && abort())
+  expect(countOpen()).toBe(130)
+  await world.reconcile()
+  expect(countOpen()).toBe(0)
+})
+
+test.each([
+  ['removed', undefined, false],
+  ['moved later', DAY_MS, false],
+  ['removed during a restart', undefined, true],
+])('a passed date that is %s before the last batch restores no password', async (_, later, restarts) => {
+  const { world, people, countOpen, countExpired } = await beginEnding()
+  const passed = dateIn(world)
+  endIn(world, later)
+  const operator = restarts ? world.startTeamProcess() : world
+  await operator.reconcile()
+  expect([countOpen(), dateIn(world)]).toEqual([0, passed])
+  expect(world.team()).toMatchObject({ state: 'Pending', message: expect.stringContaining(`${passed}`) })
+
+  await operator.settle()
+  expect([countOpen(), countExpired(), world.ready().status]).toEqual([0, 230, 'True'])
+  expect(dateIn(world)).toBe(world.set().spec.teams?.[0]?.notAfter)
+  world.clock.aheadMs += 60_000
+  people[0]?.mint()
+  await operator.settle()
+  expect([countOpen(), people[0]?.canLogIn()]).toEqual([1, true])
+})
+
+test('a member who cannot be revoked does not keep the former date in place', async () => {
+  const { world, people } = await beginEnding()
+  for (const { username, user } of people.slice(0, 3)) {
+    const found = user()
+    if (found) world.db.users.set(username, { ...found, marker: { owner: 'other/set' } })
+  }
+  endIn(world, undefined)
+  await world.settle()
+  expect([dateIn(world), world.team()?.unapplied?.length]).toEqual([undefined, 3])
+})
+
+test('an operator that still sees the former date spares a password that was minted after it', async () => {
+  const { world, jane } = await withJaneAndJoe()
+  const [behind, before] = [world.startTeamProcess(), world.watched()]
+  endIn(world, -HOUR_MS)
+  await world.settle()
+  endIn(world, undefined)
+  const seen = { ...world.watched(), set: { ...world.set(), status: before.set.status } }
+  await world.settle()
+  world.clock.aheadMs += 60_000
+  jane.mint()
+  await world.settle()
+
+  await behind.reconcile(seen)
+  expect([jane.canLogIn(), dateIn(world)]).toEqual([true, undefined])
 })
 
 test.each([
