@@ -114,7 +114,8 @@ test('an operator that still sees the former date spares a password that was min
   endIn(world, -HOUR_MS)
   await world.settle()
   endIn(world, undefined)
-  const seen = { ...world.watched(), set: { ...world.set(), status: before.set.status } }
+  const { spec, metadata } = world.set()
+  const seen = { ...world.watched(), set: { ...before.set, spec, metadata } }
   await world.settle()
   world.clock.aheadMs += 60_000
   jane.mint()
