@@ -54,8 +54,9 @@ export function sessionCalls(query: Query, canHoldLocks: boolean) {
       const starting = needsOnlyKnown ? [] : query<Peer>(STARTING)
       return (await settleAll([starting, query<Peer>(LOGGED_IN, ['known'])])).flat()
     },
-    async terminateSessions(ids) {
-      await query('SELECT pg_terminate_backend(pid) FROM unnest($1::int[]) pid', [ids])
+    async terminateSessions(ids, only) {
+      const condition = only ? ` WHERE pid IN (SELECT id FROM (${STARTING}) starting)` : ''
+      await query(`SELECT pg_terminate_backend(pid) FROM unnest($1::int[]) pid${condition}`, [ids])
     },
     async tryMutex(name) {
       if (!canHoldLocks) return { is: 'unavailable' }

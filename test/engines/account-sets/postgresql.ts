@@ -5,13 +5,14 @@ import { openClient } from '../../../src/databases/postgresql/client.ts'
 import { isAlive } from '../../support/databases/logins.ts'
 import type { Client } from '../../support/databases/server.ts'
 import { eventually } from '../../support/eventually.ts'
-import { type Account, type Kit, OWNER } from './kit.ts'
+import { type Account, type Kit, OWNER, poolWith } from './kit.ts'
 import { startProxy } from './proxy.ts'
 
 export function testPostgresql(kit: Kit): void {
   testRoles(kit)
   testExpiryAndSettings(kit)
   testBlockedRevokes(kit)
+  testLateLogin(kit)
   testPlans(kit)
 }
 
@@ -178,6 +179,24 @@ function testBlockedRevokes({ account, asAdmin }: Kit): void {
     expect(await isIn()).toBe(false)
     const session = await login
     expect(session !== undefined && (await isAlive(session))).toBe(false)
+  })
+}
+
+function testLateLogin({ account, open }: Kit): void {
+  test("spares another user's stalled login if it has finished since the operator last saw it", async () => {
+    const other = account()
+    const session = await other.connect(await other.live())
+    const pool = poolWith((connection) => ({
+      findPeers: async () =>
+        (await connection.findPeers()).map((peer) =>
+          peer.is === 'known' && peer.username === other.username ? { id: peer.id, is: 'starting' } : peer,
+        ),
+    }))
+    const user = account({}, open({}, { pool }))
+    await user.live()
+    user.revoke()
+    expect(await user.reconcile()).toMatchObject({ message: expect.stringContaining('is still logging in') })
+    expect(await isAlive(session)).toBe(true)
   })
 }
 
