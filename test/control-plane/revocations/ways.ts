@@ -81,7 +81,7 @@ export async function mint(site: Site, entry: string) {
   }
   const client = createClient({ baseUrl: KUBE_ORIGIN, fetch, group: GROUP })
   const minted: Anything = await client.mint({ namespace: site.namespace, name: `orders.${entry}` })
-  expect(minted).toMatchObject({ ok: true })
+  expect(minted.failure).toBeUndefined()
   const login: Login = minted.value.status
   return { login, id: minted.value.status.id as string, credential: await findCredential(site, login) }
 }

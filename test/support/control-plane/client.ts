@@ -19,7 +19,8 @@ export async function certificateFetch(
   const [ca, cert, key] = await Promise.all(
     [caFile, pair.certFile, pair.keyFile].map((file) => readFile(file)),
   )
-  const agent = new Agent({ keepAlive: true, ca, cert, key })
+  // kube-apiserver closes an idle connection after 90 seconds, which would lose a write that is just being sent.
+  const agent = new Agent({ keepAlive: true, timeout: 30_000, ca, cert, key })
 
   async function send(request: Request, body: Buffer): Promise<Response> {
     const { pathname, search } = new URL(request.url)
