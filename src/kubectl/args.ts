@@ -13,6 +13,8 @@ export interface Args {
   readonly hasWordsAfterDashes: boolean
   /** Whether `--` comes before any name. */
   readonly startsWithDashes: boolean
+  /** Whether `--reason` stands between two names, as it does if its text lacks quotes. */
+  readonly hasReasonAmongNames: boolean
 }
 
 /** Parses the arguments of a plugin. For a usage error, it returns the message as a string. */
@@ -25,11 +27,14 @@ export function readArgs(verb: PluginVerb, args: readonly string[]): Args | stri
     ]),
   )
   try {
-    const { values, positionals } = parseArgs({
+    const { values, positionals, tokens } = parseArgs({
       args: normalise(flags, args),
       options,
       allowPositionals: true,
+      tokens: true,
     })
+    const reasonAt = tokens.findIndex((each) => each.kind === 'option' && each.name === 'reason')
+    const isName = (token: (typeof tokens)[number] | undefined) => token?.kind === 'positional'
     const texts = Object.entries(values).map(([name, given]) => [name, [given].flat().map(String)] as const)
     const rest = args.includes('--') ? args.slice(args.indexOf('--') + 1) : []
     // In `kubectl mint -- NAME`, the name follows the dashes.
@@ -40,6 +45,7 @@ export function readArgs(verb: PluginVerb, args: readonly string[]): Args | stri
       argv,
       hasWordsAfterDashes: rest.length > 0,
       startsWithDashes: rest.length > 0 && rest.length === positionals.length,
+      hasReasonAmongNames: reasonAt > 0 && tokens.slice(0, reasonAt).some(isName) && isName(tokens[reasonAt + 1]),
     }
   } catch (error) {
     const message = error instanceof Error ? error.message : 'not understood'

@@ -74,8 +74,9 @@ function wrongCount(verb: PluginVerb, given: Args): string | undefined {
   if (verb === 'revoke' && given.hasWordsAfterDashes && !startsWithDashes)
     return 'kubectl revoke runs no command: leave out "--" and what follows it'
   // Most Credentials have a dot in their name, and the words of a reason have none.
-  if (values.get('reason')?.some(isOneWord) && positionals.some((each) => !/[./]/.test(each)))
-    return 'too many arguments: put the text of --reason in quotes, or give each name as NAMESPACE/NAME'
+  const hasStrayWord = given.hasReasonAmongNames || positionals.some((each) => !/[./]/.test(each))
+  if (hasStrayWord && values.get('reason')?.some(isOneWord))
+    return 'too many arguments: put the text of --reason in quotes, or give the names together, each as NAMESPACE/NAME'
   if (verb === 'revoke') return values.has('everyone') ? 'one team at a time with --everyone' : undefined
   return startsWithDashes
     ? 'a credential is missing: give its name before "--"'

@@ -1,4 +1,5 @@
 /** Finds what the report cannot vouch for, although every read has succeeded, and what else a reviewer should fix. */
+import { isSeen } from './entries.ts'
 import { findApplied } from '../../client/applied.ts'
 import type { Credential } from '../../client/client.ts'
 import { type Finding, finding } from '../../core/finding.ts'
@@ -87,9 +88,10 @@ export function isSameCluster({ credentials, sets }: Inventory): boolean | undef
 }
 
 export const warnOfUnready = (sets: readonly AccountSet[]): readonly Finding[] =>
-  sets.flatMap(({ metadata, status }) => {
+  sets.flatMap((set) => {
+    const { metadata, status } = set
     const ready = status?.conditions?.find(({ type }) => type === 'Ready')
-    const isUnseen = (metadata.generation ?? 0) > (status?.observedGeneration ?? 0)
+    const isUnseen = !isSeen(set)
     if (ready?.status !== 'False' && !isUnseen) return []
     const cause = isUnseen ? 'the operator has not seen its last change' : ready?.reason
     const message = `AccountSet ${fullName(metadata)} is not ready (${cause}), so its users may have other access levels, and its list of other users may be out of date`

@@ -18,18 +18,23 @@ import type { EndDate, OtherUser } from './report.ts'
 export interface Entry extends Name {
   readonly kind: EndDate['kind']
   readonly set: string
+  readonly isSeen: boolean
   readonly spec: PrivilegeSpec & { readonly notAfter?: string; readonly deliverTo?: string }
 }
 
-export const listEntries = (sets: readonly AccountSet[]): readonly Entry[] =>
-  sets.flatMap(({ metadata: { namespace, name: set }, spec: { accounts = [], teams = [] } }) => [
+export const listEntries = (sets: readonly AccountSet[]): readonly Entry[] => sets.flatMap(entriesIn)
+
+function entriesIn(accountSet: AccountSet): readonly Entry[] {
+  const { namespace, name: set } = accountSet.metadata
+  const { accounts = [], teams = [] } = accountSet.spec
+  const common = { namespace, set, isSeen: isSeen(accountSet) }
+  return [
     ...accounts.flatMap((spec) =>
-      listCredentials(set, spec).map(
-        ({ credential }): Entry => ({ namespace, name: credential, kind: 'Account', set, spec }),
-      ),
+      listCredentials(set, spec).map(({ credential }): Entry => ({ ...common, name: credential, kind: 'Account', spec })),
     ),
-    ...teams.map((spec): Entry => ({ namespace, name: `${set}.${spec.name}`, kind: 'Team', set, spec })),
-  ])
+    ...teams.map((spec): Entry => ({ ...common, name: `${set}.${spec.name}`, kind: 'Team', spec })),
+  ]
+}
 
 /** The name under which a Credential is declared and minted, which for a member is that of the team. */
 export const entryOf = ({ metadata, spec }: Credential): Name => ({
@@ -49,6 +54,10 @@ export const findAccess = (
 
 export const hasEnded = (spec: { readonly notAfter?: string } | undefined, now: number): boolean =>
   hasPassed(endDateOf(spec), now)
+
+/** Whether the operator has seen the last change of the AccountSet. */
+export const isSeen = ({ metadata, status }: AccountSet): boolean =>
+  (metadata.generation ?? 0) <= (status?.observedGeneration ?? 0)
 
 export const listEndDates = (entries: readonly Entry[], now: number): readonly EndDate[] =>
   entries.flatMap(({ namespace, name, kind, spec: { notAfter } }) =>

@@ -82,7 +82,8 @@ export function indexTargets(
     const [entry, own = []] = [declared.get(key), shown.get(key)]
     const [credential] = own
     const spec = entry?.spec ?? credential?.spec
-    if (hasEnded(spec, now)) return []
+    // The mint service learns of a new end date only from the operator.
+    if (entry?.isSeen !== false && hasEnded(spec, now)) return []
     const set = setsByName.get(`${namespace}/${entry?.set ?? credential?.spec.accountSet}`)
     return {
       namespace,

@@ -74,7 +74,7 @@ function findRoutineStep(login: Login): RoutineStep | undefined {
     case 'WaitingForPods':
       return step('waiting for the old pods to be replaced', 90_000)
     case 'WaitingForSessions':
-      return step('waiting for the old sessions to close', 45_000)
+      return step('waiting until the old user has no sessions', 45_000)
     default:
       return undefined
   }

@@ -8,6 +8,7 @@ import { ACCOUNT_SET_API_VERSION, type AccountSet } from '../../k8s/crds/account
 import { countUnnamed, listOtherUsers } from '../../k8s/crds/other-users.ts'
 import type { Connection } from '../connection.ts'
 import { BASE_URL } from '../kubectl.ts'
+import { isTeam } from '../mintable/describe.ts'
 import { passwordStateOf } from './choose.ts'
 import type { Context } from './context.ts'
 import { describeSubject, fullName, type Search } from './messages.ts'
@@ -61,16 +62,20 @@ export async function adviseAfterAccountSet(
     const hasEntry = accounts.some((each) => !stored.get(fullName(each))?.isRemoved)
     return hasEntry ? `  ${command}` : `  ${command} # after you have restored its entry`
   })
-  const isOpenTeam = ({ metadata, spec }: Credential) =>
-    spec.team === metadata.name && !hasPassed(spec.notAfter, Date.now())
+  const teams = own.filter(isTeam)
+  const ended = teams.filter(({ spec }) => hasPassed(spec.notAfter, Date.now()))
   return [
     ...others,
-    ...(own.some(isOpenTeam) ? [MEMBERS_CAN_MINT] : []),
+    ...ended.map(describeEndedTeam),
+    ...(teams.length > ended.length ? [MEMBERS_CAN_MINT] : []),
     ...(rotations.length > 0
       ? ['To give each Login that you still use a new password, run:', ...rotations]
       : []),
   ]
 }
+
+const describeEndedTeam = (team: Credential): string =>
+  `The team ${fullName(team)} is past its notAfter, so the passwords that this has ended count as earlier revocations. Its members cannot mint until you remove that date.`
 
 const MEMBERS_CAN_MINT =
   "Team members can mint again. To prevent that, set their team's notAfter to a time in the past."

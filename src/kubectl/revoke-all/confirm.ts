@@ -127,6 +127,8 @@ function giveUp(name: string, { revoked, repeated, failed }: Progress, { search 
   failed.set(name, { code: EXIT.notApplied, lines: explainNewPasswords(search) })
 }
 
+const MAX_LATE_REPEATS = 5
+
 /** Reports what happened to each user and its sessions. The summary covers the repeated revocations that had no blocker. */
 function reportResults(
   results: ReadonlyMap<string, Waited>,
@@ -135,11 +137,16 @@ function reportResults(
 ): Confirmation {
   const exits: ExitCode[] = []
   let hasWarned = false
+  const lateRepeats = [...results].filter(([name, { code }]) => repeated.has(name) && code === EXIT.notApplied)
+  // A large team would push the revocations of this run off the screen.
+  const summarized = new Set(lateRepeats.length > MAX_LATE_REPEATS ? lateRepeats.map(([name]) => name) : [])
+  if (summarized.size > 0)
+    say(`error: the engine has not applied ${summarized.size} repeated revocations: ${shortList([...summarized])}`)
   for (const [name, waited] of results) {
     const doubt =
       judgeUnconfirmed(`the revocation of ${name}`, waited, search) ??
       judgeSurvivors(waited.survivors, `${name}: `)
-    for (const line of doubt?.lines ?? []) say(line)
+    if (!summarized.has(name)) for (const line of doubt?.lines ?? []) say(line)
     if (doubt && doubt.code !== EXIT.done) exits.push(doubt.code)
     if (doubt) hasWarned = true
     else if (!repeated.has(name) || blockers.has(name) || locked.has(name))

@@ -86,6 +86,7 @@ test('gives no advice that would not help', async () => {
   const said = async (hooks: object) =>
     (await revokeAmong([ended, ofLogin('web-a', 'shop/web')], FORCED, hooks)).stderr
   expect(await said({})).not.toMatch(/can mint again|restored its entry/)
+  expect(await said({})).toContain('cannot mint until you remove that date')
   expect(await said({ response: { isRemoved: true } })).toContain(
     '--wait # after you have restored its entry',
   )
@@ -105,6 +106,15 @@ test('stores every revocation although the operator is down and one request fail
     code: 8,
     live: ['neighbor', 'namesake'],
   })
+})
+
+test('reports many unapplied repeats in one line', async () => {
+  const items = [team(), ...Array.from({ length: 20 }, (_, at) => member(`p${at}`, `m${at}`))]
+  for (const { status } of items) status.conditions = PENDING
+  for (const { spec } of items) spec.accountSet = 'orders'
+  await revokeAmong(items, [...ORDERS, '--wait=0'])
+  const { code, stderr } = await revokeAmong(items, [...ORDERS, '--wait=1ms'])
+  expect([code, stderr.match(/^error: .*/gm)]).toEqual([8, [expect.stringContaining('20 repeated revocations')]])
 })
 
 test("fails while a member's Secret is lost, but not for the team of another set", async () => {

@@ -67,7 +67,8 @@ test.each([
   ['a Shop/b', '"Shop/b" is not a valid name'],
   ['a --wait 30s', '--wait takes its time after "="'],
   ['--everyone a b', 'one team at a time'],
-  ['a.b --reason left the company', 'put the text of --reason in quotes'],
+  ['a.b --reason see c.d', 'put the text of --reason in quotes'],
+  ['--reason left the company a.b', 'put the text of --reason in quotes'],
   ['a --token-command echo secret', 'put the command of --token-command in quotes'],
 ])('rejects %s', async (line, message) => {
   const ended = await revoke(line)

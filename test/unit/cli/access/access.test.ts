@@ -276,6 +276,13 @@ describe('who can get one', () => {
     expect(grants).toMatchObject([{ subject: { name: 'mixed' }, names: ['orders.web'] }])
   })
 
+  test('the subjects of a team whose past end date the operator has not seen', async () => {
+    const set = accountSet('db', { ...SPEC, teams: [{ ...SPEC.teams[0], notAfter: '2020-01-01T00:00:00Z' }] })
+    const unseen = { ...set, metadata: { ...set.metadata, generation: 2 } }
+    const report = await review([unseen, team('db', TEAM), ...allow('db', 'members', minting(TEAM))])
+    expect(subjectsIn(report)).toEqual(['members'])
+  })
+
   test('each database has its own access level', async () => {
     const server = { ...SPEC.server, additionalDatabases: ['queue'] }
     const billing = accountSet('db', { server, accounts: [{ name: 'etl', access: 'write' }] })
