@@ -43,6 +43,15 @@ export function oncePerObject<T, Key extends object = Json>(compute: (object: Ke
   }
 }
 
+/** Caches the result for the last text. The accounts of a list mostly have the same address, CA and TTL. */
+export function rememberLast<T>(compute: (text: string) => T): (text: string) => T {
+  let last: { readonly text: string; readonly result: T } | undefined
+  return (text) => {
+    if (last?.text !== text) last = { text, result: compute(text) }
+    return last.result
+  }
+}
+
 const EMPTY: readonly Json[] = []
 
 /** Caches the result of `compute` for each list, so that it is indexed only once. All empty lists count as one. */

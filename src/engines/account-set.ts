@@ -94,6 +94,8 @@ const indexTeam = (team: Shaped<typeof TEAM_STATUS>) => ({
   stale: new Set(team.staleVersions.split(' ').filter(Boolean)),
   ended: new Set(team.endedByDeletionVersions.split(' ').filter(Boolean)),
   unchecked: new Set(team.uncheckedVersions.split(' ').filter(Boolean)),
+  /** What the rows of all applied members have in common. */
+  appliedRow: read(USER_STATUS, { state: 'Applied', missingRights: team.missingRights, keepsSessions: team.keepsSessions }),
 })
 
 type Team = ReturnType<typeof indexTeam>
@@ -111,11 +113,9 @@ function findInTeam(team: Team | undefined, { secretName, resourceVersion }: Sto
   if (secretName === `${team.credential}.account`)
     return read(USER_STATUS, { ...team, uncheckedReplicas: [] })
   // No two Secrets have the same resourceVersion.
-  const { missingRights, keepsSessions } = team
   const uncheckedReplicas = team.unchecked.has(resourceVersion) ? team.uncheckedReplicas : []
   const current = { secretVersion: resourceVersion, uncheckedReplicas }
-  if (team.applied.has(resourceVersion))
-    return read(USER_STATUS, { ...current, state: 'Applied', missingRights, keepsSessions })
+  if (team.applied.has(resourceVersion)) return { ...team.appliedRow, ...current }
   if (team.ended.has(resourceVersion)) return read(USER_STATUS, { ...current, ...ENDED })
   if (team.stale.has(resourceVersion))
     return read(USER_STATUS, { ...current, state: 'Failed', message: STALE_PASSWORD, hasStalePassword: true })

@@ -1,6 +1,7 @@
 /** Reads the annotation in which an account Secret specifies the address of its server. */
 import { textAt } from '../../core/json.ts'
 import { ADDRESS_FORM, parseServerAddress } from '../../core/server-address.ts'
+import { rememberLast } from '../../core/shape.ts'
 import type { Secret } from '../../k8s/objects.ts'
 
 export const ADDRESS = 'credentials.cozystack.io/address'
@@ -10,9 +11,14 @@ export const ADDRESS = 'credentials.cozystack.io/address'
  * is never shown, because it may hold a password.
  */
 export function readAddress({ metadata }: Secret, annotation = ADDRESS): string | undefined {
-  const address = parseServerAddress(textAt(metadata.annotations, annotation))
-  return address && `${address.scheme}://${address.rest}`
+  const text = textAt(metadata.annotations, annotation)
+  return text === undefined ? undefined : normalize(text)
 }
+
+const normalize = rememberLast((text) => {
+  const address = parseServerAddress(text)
+  return address && `${address.scheme}://${address.rest}`
+})
 
 export function warnOfPasswordOption(secret: Secret): string | undefined {
   const address = readAddress(secret)

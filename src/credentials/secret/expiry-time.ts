@@ -7,6 +7,7 @@ import { cutBytes, parseDuration, parseTimestamp } from '../../core/text.ts'
 import type { Secret } from '../../k8s/objects.ts'
 import { hasAccountLabel } from './account-secret.ts'
 import { DELIVER_TO, readDeliverTo } from './consent.ts'
+import { rememberLast } from '../../core/shape.ts'
 import { declaredLocation } from './origin.ts'
 import { readRecord } from './record.ts'
 import { valueId, valuesAt } from './value-location.ts'
@@ -50,14 +51,16 @@ export function withExpiryLabel(secret: Secret, expiresAt: string | undefined): 
 export function readMaxTtl(secret: Secret): { readonly seconds?: number; readonly problem?: string } {
   const text = textAt(secret.metadata.annotations, MAX_TTL)
   if (text === undefined) return {}
-  // The annotation has only the units of a Go duration, which exclude days.
-  const seconds = text.includes('d') ? Number.NaN : Math.floor(parseDuration(text) / 1000)
+  const seconds = toSeconds(text)
   if (!(seconds >= MIN_SECONDS && seconds <= MAX_SECONDS)) {
     const problem = `the annotation ${MAX_TTL} must be a duration of at least ${MIN_SECONDS}s in h, m and s, such as 30m or 720h, not ${JSON.stringify(cutBytes(text, 80))}`
     return { problem }
   }
   return readDeliverTo(secret) ? { problem: WITH_LOGIN } : { seconds }
 }
+
+/** The annotation has only the units of a Go duration, which exclude days. */
+const toSeconds = rememberLast((text) => (text.includes('d') ? Number.NaN : Math.floor(parseDuration(text) / 1000)))
 
 const WITH_LOGIN = `the annotations ${MAX_TTL} and ${DELIVER_TO} do not combine, because expiry would lock the application out: remove one; a Login rotates by spec.rotation.schedule`
 

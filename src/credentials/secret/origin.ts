@@ -31,6 +31,7 @@ interface Findings {
   readonly value: string
   /** What the newest history entry wrote. See `lastWrite`. */
   readonly last: Written | undefined
+  readonly location: ValueLocation
 }
 
 /** Where the declaration puts the value, even if the rest of it is invalid. */
@@ -51,7 +52,7 @@ const REMEDY = 'find what else writes the Secret, then mint or revoke again'
 
 export function examineSecret(secret: Secret, record = readRecord(secret.metadata.annotations)): Findings {
   const location = declaredLocation(secret)
-  const last = lastWrite(secret, record)
+  const last = lastWrite(secret, record, location)
   // After the annotation is removed, the key still holds the template's text.
   const hasTemplateText = last?.isTemplated && last.key === location.key
   const declared = valuesAt(secret.data, hasTemplateText ? last : location)
@@ -59,7 +60,7 @@ export function examineSecret(secret: Secret, record = readRecord(secret.metadat
   // If the declaration has changed since the last write, the value is still in its old location.
   const held = last && declared.length === 0 ? valuesAt(secret.data, last) : declared
   const aboutStray = describeStrays(secret, location, record, last)
-  const changed = (origin: Origin, message?: string) => ({ origin, isIntact: false, value, last, message })
+  const changed = (origin: Origin, message?: string) => ({ origin, isIntact: false, value, last, location, message })
 
   if (held.length === 0) {
     if (aboutStray) return changed('Migrated', aboutStray)
@@ -78,7 +79,7 @@ export function examineSecret(secret: Secret, record = readRecord(secret.metadat
   const id = hasId ? passwordId(secret, record) : undefined
   const aboutDeclaration =
     last && (describeMove(last, location) ?? describeEdit(secret, last, location, value))
-  return { origin, isIntact: true, value, last, id, message: aboutDeclaration ?? aboutStray }
+  return { origin, isIntact: true, value, last, location, id, message: aboutDeclaration ?? aboutStray }
 }
 
 /** Explains why a minted password may be elsewhere in the Secret. */
@@ -152,9 +153,10 @@ const mayBeOurs = ({ key, isHtpasswd }: Value): boolean => isHtpasswd || key ===
 export function lastWrite(
   secret: Secret,
   record = readRecord(secret.metadata.annotations),
+  declared?: ValueLocation,
 ): Written | undefined {
   if (!record || record.history[0]?.wrote) return record?.history[0]?.wrote
-  const location = declaredLocation(secret)
+  const location = declared ?? declaredLocation(secret)
   const found = valuesAt(secret.data, location)[0] ?? soleValue(secret)
   const format = found && guessFormat(found.text)
   if (!found || !format) return undefined
@@ -192,10 +194,9 @@ export function strayValues(
     if (wrote) writes.set(wrote.id, { wrote, wasMinted: entry.operation === 'Mint' })
   }
   return values.flatMap((value) => {
-    const id = valueId(value.text)
-    const belongsThere = isSameLocation(value, location) && (!value.isTemplated || id === currentId)
-    const write = writes.get(id)
-    return write && !belongsThere ? { ...value, ...write } : []
+    const belongsThere = isSameLocation(value, location) && (!value.isTemplated || valueId(value.text) === currentId)
+    const write = belongsThere ? undefined : writes.get(valueId(value.text))
+    return write ? { ...value, ...write } : []
   })
 }
 

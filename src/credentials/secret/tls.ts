@@ -1,10 +1,13 @@
 /** Reads the annotations in which an account Secret specifies the TLS mode and the CA for its clients. */
 import { type ClientTls, isTlsMode, TLS_MODES, toClientTls, toPublicCa } from '../../core/client-tls.ts'
 import { textAt } from '../../core/json.ts'
+import { rememberLast } from '../../core/shape.ts'
 import type { Secret } from '../../k8s/objects.ts'
 
 export const TLS_MODE = 'credentials.cozystack.io/tls-mode'
 export const TLS_CA = 'credentials.cozystack.io/tls-ca'
+
+const readCa = rememberLast(toPublicCa)
 
 /**
  * Returns the TLS settings and their problems. `tls` is undefined if the Secret has neither annotation. The problems
@@ -21,7 +24,7 @@ export function readTls(
   const text = textAt(metadata.annotations, keys.ca)
   if (mode === undefined && text === undefined) return { tls: undefined, problems: [] }
 
-  const ca = text === undefined ? {} : toPublicCa(text)
+  const ca = text === undefined ? {} : readCa(text)
   const tls = toClientTls({ mode: mode ?? 'verify-full', ca: ca.pem })
   const problems: string[] = []
   if (ca.problem) problems.push(`the annotation ${keys.ca} is ignored: it ${ca.problem}`)

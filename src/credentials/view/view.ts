@@ -21,7 +21,7 @@ import { readDeliverTo } from '../secret/consent.ts'
 import { readEndDate } from '../secret/end-date.ts'
 import { describeLimit, earlierOf, hasPassed, readExpiryTime, readMaxTtl } from '../secret/expiry-time.ts'
 import { readLockedAt } from '../secret/locked-at.ts'
-import { declaredLocation, describeRename, examineSecret, lastWrite } from '../secret/origin.ts'
+import { describeRename, examineSecret, lastWrite } from '../secret/origin.ts'
 import { identifyDeclarer } from '../secret/ownership.ts'
 import { requiresReason } from '../secret/reason.ts'
 import { type AccountRecord, readRecord } from '../secret/record.ts'
@@ -67,11 +67,13 @@ export function readCredential(secret: StoredSecret): StoredCredential | undefin
   if (name === undefined || account === undefined) return undefined
 
   const { user, application: app, problem, isSelfDeclared = false } = account
-  const { origin, id, isIntact, value, last, message: finding } = examineSecret(secret, record)
+  const { origin, id, isIntact, value, last, location, message: finding } = examineSecret(secret, record)
   const rename = describeRename(record, user)
   const history = record?.history.map(({ wrote: _wrote, ...entry }) => entry) ?? []
   const newest = isIntact ? history[0] : undefined
-  const expiresAt = readExpiryTime(secret, record)
+  // `examineSecret` has already compared an intact value with its record.
+  const isVerified = isIntact && record?.history[0]?.operation === 'Mint' && record.history[0].wrote !== undefined
+  const expiresAt = isVerified ? record.history[0]?.expiresAt : readExpiryTime(secret, record)
   const limit = describeLimit(secret, origin, record?.history[0]?.at, expiresAt)
   const { tls, problems: tlsProblems } = readTls(secret)
   const { tunnel, problems: tunnelProblems } = readTunnel(secret)
@@ -93,7 +95,7 @@ export function readCredential(secret: StoredSecret): StoredCredential | undefin
   }
   // A user-chosen password may look like a hash. A generated one never does.
   const format = origin === 'Migrated' ? undefined : guessFormat(value)
-  const { key, isTemplated } = declaredLocation(secret)
+  const { key, isTemplated } = location
   const lockedAt = readLockedAt(secret)
   const spec = {
     ...describeSpec(secret, account, last?.format),

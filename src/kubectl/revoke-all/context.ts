@@ -1,6 +1,8 @@
 /** The calls and the output of `--person`, `--everyone` and `--account-set`. */
 import type { Credential, Issued } from '../../client/client.ts'
 import { ifUnchanged } from '../../client/guard.ts'
+import { TEAM_LABEL } from '../../core/labels.ts'
+import { isDnsLabel } from '../../k8s/names.ts'
 import { visible } from '../../core/text.ts'
 import { sleep } from '../../core/time-limit.ts'
 import { type Called, createCalls } from '../calls.ts'
@@ -47,11 +49,21 @@ export function createContext(
   const hiddenNotices = 'accountSet' in search.subject ? (['LoginLockout'] as const) : []
   const callsFor = (address: { namespace: string; name: string }) =>
     createCalls({ ...address, verb: 'revoke', group, dryRun }, mintService, say, hiddenNotices)
+
+  /** Lists only the teams with the subject's name if that finds it. Otherwise, all are needed to suggest another name. */
+  async function list(limitMs?: number) {
+    const read = (selector?: string) => callsFor({ namespace, name: '' }).list(allNamespaces, timeoutMs ?? limitMs, selector)
+    const team = 'team' in search.subject ? search.subject.team : ''
+    const label = team.split('.').at(-1) ?? ''
+    if (!isDnsLabel(label)) return read()
+    const selected = await read(`${TEAM_LABEL}=${label}`)
+    return !selected.ok || selected.value.some(({ spec }) => spec.team === team) ? selected : read()
+  }
   return {
     search,
     say,
     stored,
-    list: (limitMs) => callsFor({ namespace, name: '' }).list(allNamespaces, timeoutMs ?? limitMs),
+    list,
     hasServerWarned: () => hasServerWarned,
     async revoke(credential) {
       const options = { preconditions: ifUnchanged(credential), dryRun, reason }

@@ -30,6 +30,16 @@ test('stores all revocations, 16 at a time, and then confirms them with two list
   expect(requests.map(({ method }) => method)).toEqual(['GET', ...Array(100).fill('POST'), 'GET', 'GET'])
 })
 
+test('lists only the teams of that name, and everything only to suggest another name', async () => {
+  async function listSelectors(name: string) {
+    const { requests } = await runAgainst(serve([team(), ...members(2)]), 'revoke', ['--everyone', name])
+    const lists = requests.filter(({ method }) => method === 'GET')
+    return [...new Set(lists.map(({ url }) => new URL(url).searchParams.get('labelSelector')))]
+  }
+  expect(await listSelectors(TEAM)).toEqual(['credentials.cozystack.io/team=analysts'])
+  expect(await listSelectors('orders.analyst')).toEqual(['credentials.cozystack.io/team=analyst', null])
+})
+
 test('slows down for a server that accepts only four revocations at a time', async () => {
   const { code, stderr } = await revokeTeam(100, 4)
   expect(code, stderr).toBe(0)
