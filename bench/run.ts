@@ -15,6 +15,7 @@ import { type Report, runRows, say } from './measure.ts'
 import { IN_PODS, IN_PROCESSES } from './rows/index.ts'
 
 const ALL = Object.keys({ ...IN_PODS, ...IN_PROCESSES })
+const FAILED: Line = { what: 'the row has failed', result: 'failed' }
 
 function readOptions() {
   try {
@@ -38,6 +39,8 @@ function readOptions() {
 }
 
 const { chosen, isQuick } = readOptions()
+// Compiling it takes minutes, which a quick run should not spend.
+if (!isQuick) process.env.TEST_ETCD = 'newest'
 const [load = 0] = loadavg()
 const steps = new Map<string, string>()
 const results = new Map<string, readonly Line[]>()
@@ -118,7 +121,8 @@ if (!isQuick) await inPods
 const inProcesses = Object.entries(IN_PROCESSES).filter(([name]) => chosen.includes(name))
 await Promise.all([inPods, runRows(inProcesses, isQuick, hear)])
 
-console.log(`${table(new Map(chosen.map((name) => [name, results.get(name) ?? []])))}\n`)
+const linesOf = (row: string) => [...(results.get(row) ?? []), ...(failed.has(row) ? [FAILED] : [])]
+console.log(`${table(new Map(chosen.map((row) => [row, linesOf(row)])))}\n`)
 console.log(isQuick ? 'A quick run: these figures mean nothing.' : await describeMachine())
 say(failed.size > 0 ? `failed: ${[...failed].join(', ')}` : 'done')
 process.exit(failed.size > 0 ? 1 : 0)

@@ -20,6 +20,7 @@ import { operator } from './operator.ts'
 import { page } from './page.ts'
 import { pods, standalone, wait } from './pods.ts'
 import { pooler } from './pooler.ts'
+import { reads } from './reads.ts'
 import { release } from './release.ts'
 import { session } from './session.ts'
 import { single } from './single.ts'
@@ -54,6 +55,7 @@ export const IN_PROCESSES: Readonly<Record<string, Row>> = {
   teams,
   slots,
   release,
+  reads,
   neighbors,
   'neighbors-release': neighborsOfRelease,
   single,

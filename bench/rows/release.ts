@@ -66,12 +66,12 @@ interface Side {
   readonly size: number
 }
 
-/** Each side has its own API group, so that both can share one kube-apiserver. Returns that group. */
+/** Each side has its own API group, so that both can share one kube-apiserver. */
 export async function startMintService(
   bench: Bench,
   { plane }: AccountSetPlace,
   { namespace, folder }: Omit<Side, 'size'>,
-): Promise<string> {
+) {
   const group = `${namespace}.example.org`
   const tls = await plane.serverCertificateFor([`mintonce.${namespace}.svc`, 'localhost'])
   const tokenFile = join(plane.folder, `${namespace}.token`)
@@ -89,7 +89,7 @@ export async function startMintService(
   )
   bench.atEnd(service.stop)
   await registerApiService(plane, service.port, group, { namespace, name: 'mintonce' })
-  return group
+  return { group, pid: service.pid }
 }
 
 async function startSide(bench: Bench, place: AccountSetPlace, side: Side) {
@@ -106,7 +106,7 @@ async function startSide(bench: Bench, place: AccountSetPlace, side: Side) {
     ready: /"started"/,
   })
   bench.atEnd(operator.stop)
-  const group = await startMintService(bench, place, side)
+  const { group } = await startMintService(bench, place, side)
   const { mintNext: mint } = await createTeam(bench, place, namespace, size, group)
 
   const timeMint = () =>

@@ -22,8 +22,8 @@ export const slots: Row = async (bench) => {
   bench.atEnd(server.stop)
   await place.createNamespace(NAMESPACE, server.endpoint)
   const operator = await startLimitedController(bench, place.kubeconfig, 'operator')
-  const ours = await startMintService(bench, place, { namespace: 'ours', folder: await workFolder(bench) })
-  const last = await startMintService(bench, place, {
+  const { group: ours } = await startMintService(bench, place, { namespace: 'ours', folder: await workFolder(bench) })
+  const { group: last } = await startMintService(bench, place, {
     namespace: 'last',
     folder: await buildRelease(LAST_RELEASE),
   })

@@ -20,11 +20,13 @@ export async function workerd(
   api: ApiServer,
   settings: Readonly<Record<string, string>> = {},
   internet?: Fetch,
+  /** The text of another build of the worker. */
+  script?: string,
 ): Promise<Workerd> {
   let output = ''
   const config = workerConfig({
     name: 'mintonce',
-    script: await bundleWorker(),
+    script: script ?? (await bundleWorker()),
     compatibilityFlags: RUNTIME.compatibilityFlags,
     variables: { ...SETTINGS, ...settings },
     services: { KUBE: { type: 'fetcher', handler: bindingTo(api.asFunction) } },

@@ -32,7 +32,7 @@ export async function installOperator(plane: ControlPlane): Promise<string> {
 }
 
 export async function startAccountSetPlace(settingsFor?: Parameters<typeof startAggregated>[0]) {
-  const { plane, entry, stop } = await startAggregated(settingsFor)
+  const { plane, api, entry, stop } = await startAggregated(settingsFor)
   const kubeconfig = await installOperator(plane).catch(async (error) => {
     await stop()
     throw error
@@ -48,6 +48,7 @@ export async function startAccountSetPlace(settingsFor?: Parameters<typeof start
 
   return {
     plane,
+    api,
     entry,
     admin,
     kubeconfig,

@@ -36,7 +36,10 @@ const reported = new Set<string>()
 
 /** Finds a program on this machine, on conda-forge or in Go modules, in that order, and reports which it took. */
 export async function program(name: Name, kubernetes = process.env.TEST_KUBERNETES): Promise<string> {
-  const [path, source] = await find(name, kubernetes === 'newest' && HAVE_NEWEST.includes(name))
+  // Only etcd 3.5 and later let kube-apiserver answer a consistent list from its cache. The benchmarks ask for that.
+  const isNewest =
+    name === 'etcd' ? process.env.TEST_ETCD === 'newest' : kubernetes === 'newest' && HAVE_NEWEST.includes(name)
+  const [path, source] = await find(name, isNewest)
   if (!reported.has(name)) report(`${name} from ${source}`)
   reported.add(name)
   return path
