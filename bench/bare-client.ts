@@ -19,7 +19,11 @@ export type BareSend = (method: string, path: string, body?: object, token?: str
 export function createBareClient({ url, ca, token, host }: BareOptions): BareSend {
   const isSecure = url.startsWith('https:')
   const { Agent, request } = isSecure ? https : http
-  const agent = new Agent({ keepAlive: true, timeout: 30_000, ...(isSecure && ca !== undefined ? { ca } : {}) })
+  const agent = new Agent({
+    keepAlive: true,
+    timeout: 30_000,
+    ...(isSecure && ca !== undefined ? { ca } : {}),
+  })
   return (method, path, body, bearer = token) => {
     const text = body === undefined ? '' : JSON.stringify(body)
     const headers = {

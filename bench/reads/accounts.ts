@@ -29,7 +29,12 @@ async function mintEach(place: AccountSetPlace, namespace: string, names: readon
 }
 
 /** Creates the namespace with PostgreSQL releases, and returns the names of their accounts. */
-async function createReleases({ admin }: AccountSetPlace, namespace: string, size: number, hasUsers: boolean) {
+async function createReleases(
+  { admin }: AccountSetPlace,
+  namespace: string,
+  size: number,
+  hasUsers: boolean,
+) {
   await admin.create('/api/v1/namespaces', { metadata: { name: namespace } })
   const users = numbered('u', USERS_PER_RELEASE)
   const releases = numbered('r', Math.ceil(size / USERS_PER_RELEASE))
@@ -87,9 +92,12 @@ const members: Fill = async (bench, place, size) => {
   bench.atEnd(server.stop)
   await place.createNamespace(namespace, server.endpoint)
   const cli = join(await workFolder(bench), 'dist/cli.js')
-  const operator = await startProgram([process.execPath, cli, 'operator', `--kubeconfig=${place.kubeconfig}`], {
-    ready: /"started"/,
-  })
+  const operator = await startProgram(
+    [process.execPath, cli, 'operator', `--kubeconfig=${place.kubeconfig}`],
+    {
+      ready: /"started"/,
+    },
+  )
   await createTeam(bench, place, namespace, size).finally(operator.stop)
   const listed = await place.mintonce.list(namespace)
   if (!listed.ok) throw new Error(listed.failure.message)

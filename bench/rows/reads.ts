@@ -35,8 +35,18 @@ export const reads: Row = async (bench) => {
   bench.atEnd(place.stop)
   const { plane } = place
   await plane.kubectl(['create', 'serviceaccount', 'reader'])
-  await plane.kubectl(['create', 'clusterrolebinding', 'reader', '--clusterrole=cluster-admin', `--user=${CALLER}`])
-  const kube = createBareClient({ url: plane.url, ca: plane.ca, token: await plane.tokenOf('default', 'reader') })
+  await plane.kubectl([
+    'create',
+    'clusterrolebinding',
+    'reader',
+    '--clusterrole=cluster-admin',
+    `--user=${CALLER}`,
+  ])
+  const kube = createBareClient({
+    url: plane.url,
+    ca: plane.ca,
+    token: await plane.tokenOf('default', 'reader'),
+  })
   const ours = await startBuild(bench, place, kube, 'ours', await workFolder(bench))
   const released = await startBuild(bench, place, kube, 'last', await buildRelease(LAST_RELEASE))
 
@@ -55,10 +65,21 @@ export const reads: Row = async (bench) => {
 }
 
 /** Starts a build behind an APIService, and as a worker that is called directly. */
-async function startBuild(bench: Bench, place: AccountSetPlace, kube: BareSend, namespace: string, folder: string) {
+async function startBuild(
+  bench: Bench,
+  place: AccountSetPlace,
+  kube: BareSend,
+  namespace: string,
+  folder: string,
+) {
   const { api } = place
   const script = await readFile(join(folder, 'dist/worker.js'), 'utf8')
-  const worker = await workerd({ ...api, stop: async () => {} }, { MINTONCE_LOG_LEVEL: 'info' }, undefined, script)
+  const worker = await workerd(
+    { ...api, stop: async () => {} },
+    { MINTONCE_LOG_LEVEL: 'info' },
+    undefined,
+    script,
+  )
   bench.atEnd(worker.stop)
   const send = createBareClient({ url: worker.origin, token: await api.tokenOf('default', 'reader') })
   return {
@@ -73,7 +94,12 @@ interface Sides {
   readonly kube: BareSend
 }
 
-async function compareReads(bench: Bench, sides: Sides, accounts: Accounts, label: string): Promise<Figure[]> {
+async function compareReads(
+  bench: Bench,
+  sides: Sides,
+  accounts: Accounts,
+  label: string,
+): Promise<Figure[]> {
   const { namespace, names, related } = accounts
   const { kube } = sides
   const [name = ''] = names
@@ -121,7 +147,12 @@ async function compareReads(bench: Bench, sides: Sides, accounts: Accounts, labe
 
 type Process = Service & { readonly pid: number }
 
-async function compareMints(bench: Bench, ours: Process, released: Process, accounts: Accounts): Promise<Figure[]> {
+async function compareMints(
+  bench: Bench,
+  ours: Process,
+  released: Process,
+  accounts: Accounts,
+): Promise<Figure[]> {
   const [clients, each] = bench.isQuick ? [4, 2] : [32, 10]
   // The reads use the first accounts, whose history must stay short.
   const names = accounts.names.slice(-clients)

@@ -22,7 +22,10 @@ export const slots: Row = async (bench) => {
   bench.atEnd(server.stop)
   await place.createNamespace(NAMESPACE, server.endpoint)
   const operator = await startLimitedController(bench, place.kubeconfig, 'operator')
-  const { group: ours } = await startMintService(bench, place, { namespace: 'ours', folder: await workFolder(bench) })
+  const { group: ours } = await startMintService(bench, place, {
+    namespace: 'ours',
+    folder: await workFolder(bench),
+  })
   const { group: last } = await startMintService(bench, place, {
     namespace: 'last',
     folder: await buildRelease(LAST_RELEASE),

@@ -95,7 +95,11 @@ const indexTeam = (team: Shaped<typeof TEAM_STATUS>) => ({
   ended: new Set(team.endedByDeletionVersions.split(' ').filter(Boolean)),
   unchecked: new Set(team.uncheckedVersions.split(' ').filter(Boolean)),
   /** What the rows of all applied members have in common. */
-  appliedRow: read(USER_STATUS, { state: 'Applied', missingRights: team.missingRights, keepsSessions: team.keepsSessions }),
+  appliedRow: read(USER_STATUS, {
+    state: 'Applied',
+    missingRights: team.missingRights,
+    keepsSessions: team.keepsSessions,
+  }),
 })
 
 type Team = ReturnType<typeof indexTeam>

@@ -45,7 +45,8 @@ export function readArgs(verb: PluginVerb, args: readonly string[]): Args | stri
       argv,
       hasWordsAfterDashes: rest.length > 0,
       startsWithDashes: rest.length > 0 && rest.length === positionals.length,
-      hasReasonAmongNames: reasonAt > 0 && tokens.slice(0, reasonAt).some(isName) && isName(tokens[reasonAt + 1]),
+      hasReasonAmongNames:
+        reasonAt > 0 && tokens.slice(0, reasonAt).some(isName) && isName(tokens[reasonAt + 1]),
     }
   } catch (error) {
     const message = error instanceof Error ? error.message : 'not understood'

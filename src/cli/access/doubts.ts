@@ -1,5 +1,5 @@
 /** Finds what the report cannot vouch for, although every read has succeeded, and what else a reviewer should fix. */
-import { isSeen } from './entries.ts'
+
 import { findApplied } from '../../client/applied.ts'
 import type { Credential } from '../../client/client.ts'
 import { type Finding, finding } from '../../core/finding.ts'
@@ -8,7 +8,7 @@ import { cutWords, toWords } from '../../core/person-names.ts'
 import { nameBlock } from '../../credentials/team/block.ts'
 import type { AccountSet } from '../../k8s/crds/account-set.ts'
 import { fullName } from '../../k8s/crds/login.ts'
-import { listEntries } from './entries.ts'
+import { isSeen, listEntries } from './entries.ts'
 import type { Inventory } from './inventory.ts'
 import type { ListedBlock, Password } from './report.ts'
 

@@ -30,7 +30,9 @@ function entriesIn(accountSet: AccountSet): readonly Entry[] {
   const common = { namespace, set, isSeen: isSeen(accountSet) }
   return [
     ...accounts.flatMap((spec) =>
-      listCredentials(set, spec).map(({ credential }): Entry => ({ ...common, name: credential, kind: 'Account', spec })),
+      listCredentials(set, spec).map(
+        ({ credential }): Entry => ({ ...common, name: credential, kind: 'Account', spec }),
+      ),
     ),
     ...teams.map((spec): Entry => ({ ...common, name: `${set}.${spec.name}`, kind: 'Team', spec })),
   ]

@@ -3,11 +3,11 @@
  * A label repeats it, so that the API server can find overdue ones.
  */
 import { textAt } from '../../core/json.ts'
+import { rememberLast } from '../../core/shape.ts'
 import { cutBytes, parseDuration, parseTimestamp } from '../../core/text.ts'
 import type { Secret } from '../../k8s/objects.ts'
 import { hasAccountLabel } from './account-secret.ts'
 import { DELIVER_TO, readDeliverTo } from './consent.ts'
-import { rememberLast } from '../../core/shape.ts'
 import { declaredLocation } from './origin.ts'
 import { readRecord } from './record.ts'
 import { valueId, valuesAt } from './value-location.ts'
@@ -60,7 +60,9 @@ export function readMaxTtl(secret: Secret): { readonly seconds?: number; readonl
 }
 
 /** The annotation has only the units of a Go duration, which exclude days. */
-const toSeconds = rememberLast((text) => (text.includes('d') ? Number.NaN : Math.floor(parseDuration(text) / 1000)))
+const toSeconds = rememberLast((text) =>
+  text.includes('d') ? Number.NaN : Math.floor(parseDuration(text) / 1000),
+)
 
 const WITH_LOGIN = `the annotations ${MAX_TTL} and ${DELIVER_TO} do not combine, because expiry would lock the application out: remove one; a Login rotates by spec.rotation.schedule`
 

@@ -60,7 +60,14 @@ export function examineSecret(secret: Secret, record = readRecord(secret.metadat
   // If the declaration has changed since the last write, the value is still in its old location.
   const held = last && declared.length === 0 ? valuesAt(secret.data, last) : declared
   const aboutStray = describeStrays(secret, location, record, last)
-  const changed = (origin: Origin, message?: string) => ({ origin, isIntact: false, value, last, location, message })
+  const changed = (origin: Origin, message?: string) => ({
+    origin,
+    isIntact: false,
+    value,
+    last,
+    location,
+    message,
+  })
 
   if (held.length === 0) {
     if (aboutStray) return changed('Migrated', aboutStray)
@@ -194,7 +201,8 @@ export function strayValues(
     if (wrote) writes.set(wrote.id, { wrote, wasMinted: entry.operation === 'Mint' })
   }
   return values.flatMap((value) => {
-    const belongsThere = isSameLocation(value, location) && (!value.isTemplated || valueId(value.text) === currentId)
+    const belongsThere =
+      isSameLocation(value, location) && (!value.isTemplated || valueId(value.text) === currentId)
     const write = belongsThere ? undefined : writes.get(valueId(value.text))
     return write ? { ...value, ...write } : []
   })

@@ -71,9 +71,7 @@ export function readCredential(secret: StoredSecret): StoredCredential | undefin
   const rename = describeRename(record, user)
   const history = record?.history.map(({ wrote: _wrote, ...entry }) => entry) ?? []
   const newest = isIntact ? history[0] : undefined
-  // `examineSecret` has already compared an intact value with its record.
-  const isVerified = isIntact && record?.history[0]?.operation === 'Mint' && record.history[0].wrote !== undefined
-  const expiresAt = isVerified ? record.history[0]?.expiresAt : readExpiryTime(secret, record)
+  const expiresAt = readExpiryTime(secret, record)
   const limit = describeLimit(secret, origin, record?.history[0]?.at, expiresAt)
   const { tls, problems: tlsProblems } = readTls(secret)
   const { tunnel, problems: tunnelProblems } = readTunnel(secret)

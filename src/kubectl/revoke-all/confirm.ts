@@ -129,6 +129,18 @@ function giveUp(name: string, { revoked, repeated, failed }: Progress, { search 
 
 const MAX_LATE_REPEATS = 5
 
+/** Reports many unapplied repeats in one line, because they would hide this run's own revocations. Returns their names. */
+function summarizeLateRepeats(
+  results: ReadonlyMap<string, Waited>,
+  repeated: Progress['repeated'],
+  say: Context['say'],
+): ReadonlySet<string> {
+  const late = [...repeated].filter((name) => results.get(name)?.code === EXIT.notApplied)
+  if (late.length <= MAX_LATE_REPEATS) return new Set()
+  say(`error: the engine has not applied ${late.length} repeated revocations: ${shortList(late)}`)
+  return new Set(late)
+}
+
 /** Reports what happened to each user and its sessions. The summary covers the repeated revocations that had no blocker. */
 function reportResults(
   results: ReadonlyMap<string, Waited>,
@@ -137,11 +149,7 @@ function reportResults(
 ): Confirmation {
   const exits: ExitCode[] = []
   let hasWarned = false
-  const lateRepeats = [...results].filter(([name, { code }]) => repeated.has(name) && code === EXIT.notApplied)
-  // A large team would push the revocations of this run off the screen.
-  const summarized = new Set(lateRepeats.length > MAX_LATE_REPEATS ? lateRepeats.map(([name]) => name) : [])
-  if (summarized.size > 0)
-    say(`error: the engine has not applied ${summarized.size} repeated revocations: ${shortList([...summarized])}`)
+  const summarized = summarizeLateRepeats(results, repeated, say)
   for (const [name, waited] of results) {
     const doubt =
       judgeUnconfirmed(`the revocation of ${name}`, waited, search) ??

@@ -2,9 +2,9 @@
 import type { Credential, Issued } from '../../client/client.ts'
 import { ifUnchanged } from '../../client/guard.ts'
 import { TEAM_LABEL } from '../../core/labels.ts'
-import { isDnsLabel } from '../../k8s/names.ts'
 import { visible } from '../../core/text.ts'
 import { sleep } from '../../core/time-limit.ts'
+import { isDnsLabel } from '../../k8s/names.ts'
 import { type Called, createCalls } from '../calls.ts'
 import type { Io } from '../io.ts'
 import type { Transport } from '../transport.ts'
@@ -52,7 +52,8 @@ export function createContext(
 
   /** Lists only the teams with the subject's name if that finds it. Otherwise, all are needed to suggest another name. */
   async function list(limitMs?: number) {
-    const read = (selector?: string) => callsFor({ namespace, name: '' }).list(allNamespaces, timeoutMs ?? limitMs, selector)
+    const read = (selector?: string) =>
+      callsFor({ namespace, name: '' }).list(allNamespaces, timeoutMs ?? limitMs, selector)
     const team = 'team' in search.subject ? search.subject.team : ''
     const label = team.split('.').at(-1) ?? ''
     if (!isDnsLabel(label)) return read()

@@ -38,7 +38,9 @@ const reported = new Set<string>()
 export async function program(name: Name, kubernetes = process.env.TEST_KUBERNETES): Promise<string> {
   // Only etcd 3.5 and later let kube-apiserver answer a consistent list from its cache. The benchmarks ask for that.
   const isNewest =
-    name === 'etcd' ? process.env.TEST_ETCD === 'newest' : kubernetes === 'newest' && HAVE_NEWEST.includes(name)
+    name === 'etcd'
+      ? process.env.TEST_ETCD === 'newest'
+      : kubernetes === 'newest' && HAVE_NEWEST.includes(name)
   const [path, source] = await find(name, isNewest)
   if (!reported.has(name)) report(`${name} from ${source}`)
   reported.add(name)

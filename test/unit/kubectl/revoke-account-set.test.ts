@@ -114,7 +114,10 @@ test('reports many unapplied repeats in one line', async () => {
   for (const { spec } of items) spec.accountSet = 'orders'
   await revokeAmong(items, [...ORDERS, '--wait=0'])
   const { code, stderr } = await revokeAmong(items, [...ORDERS, '--wait=1ms'])
-  expect([code, stderr.match(/^error: .*/gm)]).toEqual([8, [expect.stringContaining('20 repeated revocations')]])
+  expect([code, stderr.match(/^error: .*/gm)]).toEqual([
+    8,
+    [expect.stringContaining('20 repeated revocations')],
+  ])
 })
 
 test("fails while a member's Secret is lost, but not for the team of another set", async () => {
