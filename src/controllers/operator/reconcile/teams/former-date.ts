@@ -26,9 +26,15 @@ export function findFormerDate(
     : undefined
 }
 
-/** A member who has failed does not count, because that would keep the others from minting indefinitely. */
+/**
+ * A member who has failed, or whose deleted Secret a finalizer keeps, does not count. That would keep the others from minting
+ * indefinitely, and the deletion revokes the password anyway.
+ */
 const isLeft = ({ secret, lastResult }: ScheduledMember): boolean =>
-  secret?.password.is === 'live' && (lastResult?.state ?? 'Pending') === 'Pending' && !lastResult?.expiredAt
+  secret?.password.is === 'live' &&
+  !secret.isDeleted &&
+  (lastResult?.state ?? 'Pending') === 'Pending' &&
+  !lastResult?.expiredAt
 
 /** Leaves the date in the team Secret as it is. */
 export function withoutDate(team: ListedTeam): ListedTeam {
