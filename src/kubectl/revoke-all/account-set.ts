@@ -3,7 +3,6 @@ import type { Credential } from '../../client/client.ts'
 import { parseJson, textAt } from '../../core/json.ts'
 import { andMore } from '../../core/lists.ts'
 import { shellWord } from '../../core/text.ts'
-import { hasPassed } from '../../credentials/secret/expiry-time.ts'
 import { ACCOUNT_SET_API_VERSION, type AccountSet } from '../../k8s/crds/account-set.ts'
 import { countUnnamed, listOtherUsers } from '../../k8s/crds/other-users.ts'
 import type { Connection } from '../connection.ts'
@@ -63,7 +62,7 @@ export async function adviseAfterAccountSet(
     return hasEntry ? `  ${command}` : `  ${command} # after you have restored its entry`
   })
   const teams = own.filter(isTeam)
-  const ended = teams.filter(({ spec }) => hasPassed(spec.notAfter, Date.now()))
+  const ended = teams.filter(({ spec }) => Date.parse(spec.notAfter ?? '') <= Date.now())
   return [
     ...others,
     ...ended.map(describeEndedTeam),
