@@ -57,13 +57,17 @@ describe('the bundles that ship', () => {
       }
     })
 
+    /** `mintonce mint` has a chunk with the same prefix. */
+    const findMainChunk = async () =>
+      /chunks\/main-\w+\.js/.exec(await readFile(file('dist/kubectl-mint.js'), 'utf8'))?.[0] ?? ''
+
     test('loads few files at startup', async () => {
-      const [main = ''] = globSync('chunks/main-*.js', { cwd: file('dist') })
+      const main = await findMainChunk()
       expect((await filesLoadedBy(file('dist'), main)).length).toBeLessThanOrEqual(4)
     })
 
     test('loads the kubeconfig reader only on demand', async () => {
-      const [main = ''] = globSync('chunks/main-*.js', { cwd: file('dist') })
+      const main = await findMainChunk()
       const hasReader = async (lazy: boolean) => {
         const names = await filesLoadedBy(file('dist'), main, lazy)
         const sources = await Promise.all(names.map((name) => readFile(file(`dist/${name}`), 'utf8')))
