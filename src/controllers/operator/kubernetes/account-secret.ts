@@ -3,6 +3,7 @@ import { hash } from 'node:crypto'
 import { checksCertificate, type PublicCa, type TlsMode } from '../../../core/client-tls.ts'
 import { textAt } from '../../../core/json.ts'
 import { ACCOUNT_LABEL, ACCOUNT_SET_LABEL, TEAM_LABEL } from '../../../core/labels.ts'
+import { rememberLast } from '../../../core/shape.ts'
 import { cutBytes, encodeData, utf8, withoutDays } from '../../../core/text.ts'
 import { credentialNamedBy, SECRET_SUFFIX } from '../../../credentials/naming.ts'
 import { ACCESS } from '../../../credentials/secret/access.ts'
@@ -71,13 +72,8 @@ type Annotations = { readonly [key in (typeof MANAGED)[number]]?: string | undef
 const MAX_BYTES = 1024
 const cut = (text: string | undefined) => (text ? cutBytes(text, MAX_BYTES) : undefined)
 
-let lastCa = { text: '', digest: hash('sha256', '') }
-
-/** Remembers the last digest, because a reconciliation compares the same CA with each Secret of its AccountSet. */
-function digestCa(text: string): string {
-  if (text !== lastCa.text) lastCa = { text, digest: hash('sha256', text) }
-  return lastCa.digest
-}
+/** A reconciliation compares the same CA with each Secret of its AccountSet. */
+const digestCa = rememberLast((text) => hash('sha256', text))
 
 /** Truncates an annotation for a summary. A CA can be longer than `MAX_BYTES`, so it is replaced with its digest. */
 const summarizeAnnotation = (key: keyof Annotations, text: string | undefined) =>
