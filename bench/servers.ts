@@ -15,16 +15,19 @@ import { createBareClient } from './bare-client.ts'
 import { imageFlags } from './image-flags.ts'
 import { type Bench, shared } from './measure.ts'
 
-/** A temporary folder with a copy of `dist/` and the image's code cache, so that a concurrent build does not affect the run. */
-export const workFolder = shared(async () => {
+/** A copy of this build, so that a concurrent build does not affect the run. */
+export const workFolder = shared(() => copyBuild(join(import.meta.dirname, '..')))
+
+/** Copies `dist/` from this clone to a temporary folder, and adds the image's code cache. */
+export async function copyBuild(clone: string): Promise<string> {
   const folder = mkdtempSync(join(tmpdir(), 'mintonce-bench.'))
   onProcessEnd(() => rmSync(folder, { recursive: true, force: true }))
-  await cp(join(import.meta.dirname, '../dist'), join(folder, 'dist'), { recursive: true })
+  await cp(join(clone, 'dist'), join(folder, 'dist'), { recursive: true })
   // Without this, Node inspects each file to detect its module format.
   await writeFile(join(folder, 'package.json'), '{"type":"module"}')
   await succeed(process.execPath, [join(folder, 'dist/node.js'), '--write-code-cache'])
   return folder
-})
+}
 
 /** Bundles a baseline as mintonce is bundled, and returns its path. */
 export async function bundleBare(

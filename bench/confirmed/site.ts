@@ -35,13 +35,15 @@ export async function startSite(bench: Bench, version: Version) {
       user: { token },
     }),
   }
+  const kubectl = (...args: string[]) => command(binaries.kubectl, args, { env })
   return {
     cluster,
     server: cluster.serverOf(NAMESPACE),
     /** Of the ServiceAccount `default/caller`. */
     token,
-    /** Runs a kubectl plugin of that version with that token. */
-    runPlugin: (...args: string[]) => command(binaries.kubectl, [...args, '-n', NAMESPACE], { env }),
+    /** Runs kubectl with that token and the plugins of that version. */
+    kubectl,
+    runPlugin: (...args: string[]) => kubectl(...args, '-n', NAMESPACE),
   }
 }
 

@@ -27,6 +27,7 @@ async function compareWithStored(
   return { what, against: 'a stored mint', goal: 2, ...(await inPairs(bench, PLAN, sides)) }
 }
 
+const ORDINARY_SIZE = 5
 const sizeOf = (bench: Bench) => (bench.isQuick ? 3 : 100)
 
 /** Times each kind of work on both systems. */
@@ -53,20 +54,30 @@ export const confirmed: Row = async (bench) => {
   const size = sizeOf(bench)
   const site = await startSite(bench, 'today')
   await createNamespace(site.cluster, NAMESPACE)
-  const small = await prepareMintonce(bench, site, 2)
+  const small = await prepareMintonce(bench, site, ORDINARY_SIZE)
   const large = await prepareMintonce(bench, site, size)
   const vault = await prepareVault(bench, site)
   // Both systems have then served the same requests.
   await (await vault.mintMany(size)).revokeAll()
 
   const { queries, sessions, commands, mints, revocations } = await compareSystems(bench, large, vault)
+  const ofOrdinarySet = (time: (system: System) => Promise<number>) =>
+    inPairs(bench, PLAN, { ours: () => time(small), baseline: () => time(vault) })
+  const [smallQueries, smallSessions] = [
+    await ofOrdinarySet(timeFirstQuery),
+    await ofOrdinarySet(timeEndOfSession),
+  ]
+  await small.mintMany(ORDINARY_SIZE)
   // The last round has revoked every password.
   await large.mintMany(size)
   const stored = [await compareWithStored(bench, small), await compareWithStored(bench, large)]
   const against = 'Vault'
+  const what = `the same, among ${ORDINARY_SIZE} accounts instead of ${size}`
   return [
     { ...queries, against, goal: 1.8 },
+    { ...smallQueries, what, against, goal: 1.8 },
     { ...sessions, against, goal: 2.5 },
+    { ...smallSessions, what, against, goal: 2.5 },
     { ...commands, against, goal: 0.6 },
     { ...mints, against, goal: 1.6 },
     { ...revocations, against: 'Vault, with one call', goal: 8 },

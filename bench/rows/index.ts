@@ -15,6 +15,7 @@ import { listMemory } from './list-memory.ts'
 import { logins } from './logins.ts'
 import { memory, mint, throughput, watch } from './mint.ts'
 import { mysql } from './mysql.ts'
+import { mysqlMint } from './mysql-mint.ts'
 import { neighbors, neighborsOfRelease } from './neighbors.ts'
 import { operator } from './operator.ts'
 import { page } from './page.ts'
@@ -25,6 +26,7 @@ import { release } from './release.ts'
 import { session } from './session.ts'
 import { single } from './single.ts'
 import { slots } from './slots.ts'
+import { smallTeam } from './small-team.ts'
 import { start } from './start.ts'
 import { tables } from './tables.ts'
 import { teams } from './teams.ts'
@@ -56,11 +58,13 @@ export const IN_PROCESSES: Readonly<Record<string, Row>> = {
   slots,
   release,
   reads,
+  'small-team': smallTeam,
   neighbors,
   'neighbors-release': neighborsOfRelease,
   single,
   idle,
   mysql,
+  'mysql-mint': mysqlMint,
   cluster,
   tables,
   verify,

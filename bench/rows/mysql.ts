@@ -22,7 +22,7 @@ import { readProcess } from '../cluster/processes.ts'
 import type { Figure } from '../figures.ts'
 import { type Bench, inPairs, numbered, type Row } from '../measure.ts'
 
-const ENGINES = [
+export const ENGINES = [
   { name: 'MySQL', accounts: 'mysql.user', start: () => startMysql({ version: '8.4.2' }) },
   { name: 'MariaDB', accounts: 'mysql.global_priv', start: () => startMariadb() },
 ] as const

@@ -3,6 +3,7 @@
 import { spawn } from 'node:child_process'
 import { readFile } from 'node:fs/promises'
 import { createInterface } from 'node:readline'
+import { setTimeout as sleep } from 'node:timers/promises'
 import { KubeConfig } from '@kubernetes/client-node'
 import type { Anything } from '../../test/support/kube.ts'
 import { get, kubectl, logsIn, patch, retry, rolledOut, TENANT } from '../../test/support/node/cluster.ts'
@@ -137,6 +138,10 @@ export const wait: Row = async (bench) => {
   return [{ what: 'a mint that waits for CloudNativePG', against: 'watching the Cluster', ours, baseline }]
 }
 
+/** The namespace of a Knative Service that is started but not timed. */
+const PRIMER = 'primer'
+const PAUSE_MS = 2000
+
 export const pods: Row = async (bench) => {
   bench.doing('installing Knative and a platform')
   // This refuses a cluster that is in use, so it comes before anything is deleted.
@@ -151,8 +156,11 @@ export const pods: Row = async (bench) => {
   await installOnKnative()
   // A Job that starts every minute would disturb some samples.
   await patch('-n mintonce cronjob mintonce-expiry', { spec: { suspend: true } })
-  await kubectl('apply -f test/support/node/smallest.yaml')
-  await kubectl('wait --for=condition=Ready --timeout=3m ksvc/smallest')
+  await kubectl(`create namespace ${PRIMER}`)
+  for (const namespace of ['default', PRIMER]) {
+    await kubectl(`-n ${namespace} apply -f test/support/node/smallest.yaml`)
+    await kubectl(`-n ${namespace} wait --for=condition=Ready --timeout=3m ksvc/smallest`)
+  }
 
   const token = (await kubectl(`-n ${TENANT} create token pipeline --audience mintonce`)).trim()
   const path = `/apis/core.cozystack.io/v1alpha1/namespaces/${TENANT}/credentials/postgres-orders.web/mint`
@@ -166,9 +174,15 @@ export const pods: Row = async (bench) => {
   const smallest = () => connect('default', 'smallest-00001')
   await logsIn('web', (await (await mintonce())()).password)
 
+  // After scaling to zero, the first Service to start often takes half a second longer, whichever it is.
+  async function beforeRound(): Promise<void> {
+    await retry(requireNoPods)
+    await (await connect(PRIMER, 'smallest-00001'))()
+    await sleep(PAUSE_MS)
+  }
   const cold = await inPairs(
     bench,
-    { rounds: 11, warmUp: 0, pauseMs: 2000, beforeRound: () => retry(requireNoPods) },
+    { rounds: 12, warmUp: 0, pauseMs: PAUSE_MS, beforeRound },
     {
       ours: async () => timed(await mintonce()),
       baseline: async () => timed(await smallest()),

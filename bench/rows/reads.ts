@@ -10,6 +10,7 @@ import {
 } from '../../test/support/control-plane/account-set-place.ts'
 import { buildRelease, LAST_RELEASE } from '../../test/support/tools/releases.ts'
 import { type BareSend, countItems, createBareClient } from '../bare-client.ts'
+import { createBareEvent, mintBare } from '../bare-mint.ts'
 import type { Figure } from '../figures.ts'
 import { type Bench, field, inPairs, inRounds, type Row, readCpuMs, timed } from '../measure.ts'
 import { type Accounts, KINDS } from '../reads/accounts.ts'
@@ -59,7 +60,7 @@ export const reads: Row = async (bench) => {
       figures.push(...(await compareReads(bench, sides, accounts, `${kind}, on ${runtime}`)))
     }
     if (kind === 'templates')
-      figures.push(...(await compareMints(bench, ours['Node.js'], released['Node.js'], accounts)))
+      figures.push(...(await compareMints(bench, ours['Node.js'], released['Node.js'], kube, accounts)))
   }
   return figures
 }
@@ -151,6 +152,7 @@ async function compareMints(
   bench: Bench,
   ours: Process,
   released: Process,
+  kube: BareSend,
   accounts: Accounts,
 ): Promise<Figure[]> {
   const [clients, each] = bench.isQuick ? [4, 2] : [32, 10]
@@ -173,15 +175,27 @@ async function compareMints(
     { rounds: 6, pauseMs: 300 },
     { ours: () => burst(ours), baseline: () => burst(released) },
   )
-  const single = await inPairs(
+  // The bare client writes no record, so it has an account of its own.
+  const order = { namespace: accounts.namespace, credential: accounts.names.at(-clients - 1) ?? '' }
+  const template = `${accounts.related}/${order.credential}`
+  const { floor, ...single } = await inRounds(
     bench,
     { ...REQUEST_PLAN, warmUp: 0 },
-    { ours: () => timed(() => mint(ours)), baseline: () => timed(() => mint(released)) },
+    {
+      ours: () => timed(() => mint(ours)),
+      baseline: () => timed(() => mint(released)),
+      async floor() {
+        const ms = await timed(() => Promise.all([mintBare(kube, order), kube('GET', template)]))
+        await createBareEvent(kube, order)
+        return ms
+      },
+    },
   )
   const against = RELEASE
   return [
     { what: "the server's CPU time for a mint", against, ...field(bursts, 'cpu'), goal: 0.7 },
     { what: `the time per mint with ${clients} clients`, against, ...field(bursts, 'ms'), goal: 0.85 },
     { what: 'one mint', against, ...single, goal: 1 },
+    { what: 'the same', against: 'its Kubernetes calls and hash', ours: single.ours, baseline: floor },
   ]
 }

@@ -11,10 +11,11 @@ import { createSandbox } from '../../src/sandbox/sandbox.ts'
 import { shippedRoles } from '../../test/support/backends/manifests.ts'
 import { createAuthority } from '../../test/support/certificates.ts'
 import { startProgram } from '../../test/support/processes/program.ts'
+import { buildRelease, LAST_RELEASE } from '../../test/support/tools/releases.ts'
 import { createBareClient } from '../bare-client.ts'
 import { imageFlags } from '../image-flags.ts'
 import { type Bench, inPairs, type Row } from '../measure.ts'
-import { bundleBare, workFolder } from '../servers.ts'
+import { bundleBare, copyBuild, workFolder } from '../servers.ts'
 
 const CREDENTIAL = 'postgres-orders.web'
 const MINT = `/apis/core.cozystack.io/v1alpha1/namespaces/${TENANT}/credentials/${CREDENTIAL}/mint`
@@ -47,13 +48,16 @@ export const start: Row = async (bench) => {
   }
   const ask = (port: string) =>
     createBareClient({ url: `https://127.0.0.1:${port}`, ca, token })('POST', MINT)
-  const ours = () => measure(bundle, settings, /"event":"listening".*"port":(\d+)/, ask)
+  const timeBuild = (file: string) => () => measure(file, settings, /"event":"listening".*"port":(\d+)/, ask)
+  const ours = timeBuild(bundle)
   const bare = { KUBE_URL: url, CA_FILE: caFile, TOKEN_FILE: tokenFile }
   const order = JSON.stringify({ namespace: TENANT, credential: CREDENTIAL, token })
   const baseline = () => measure(script, { ...bare, MINT: order }, /password \w+\n/)
   // Create the Secret first, so that every measured mint is an update.
   await ours()
   const pairs = await inPairs(bench, { rounds: 40 }, { ours, baseline })
+  const released = timeBuild(join(await copyBuild(await buildRelease(LAST_RELEASE)), 'dist/node.js'))
+  const ofRelease = await inPairs(bench, { rounds: 40 }, { ours, baseline: released })
   const withTls = { ...bare, CERT_FILE: serving.certFile, KEY_FILE: serving.keyFile }
   const floor = async (name: 'server' | 'hono') => {
     const server = await bundleBare(bench, name)
@@ -62,6 +66,7 @@ export const start: Row = async (bench) => {
   }
   return [
     { what: 'process start to the first password', against: 'a bare module', goal: 1.3, ...pairs },
+    { what: 'the same', against: `release ${LAST_RELEASE}`, goal: 1, ...ofRelease },
     { what: 'part: the bare module as a TLS server', ...(await floor('server')) },
     { what: 'floor: that server as a Hono app with one route', ...(await floor('hono')) },
   ]

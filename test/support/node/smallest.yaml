@@ -1,7 +1,7 @@
 # The smallest Knative Service, with Knative's default probe.
 apiVersion: serving.knative.dev/v1
 kind: Service
-metadata: { name: smallest, namespace: default }
+metadata: { name: smallest }
 spec:
   template:
     spec:
