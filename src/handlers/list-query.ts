@@ -2,7 +2,7 @@
  * Parses the query parameters of a list or watch of Credentials, for `credentials.ts`. Credentials are derived from
  * Secrets, so the selectors are translated into selectors for Secrets, which the Kubernetes API then evaluates.
  */
-import { ACCOUNT_LABEL } from '../core/labels.ts'
+import { ACCOUNT_LABEL, TEAM_LABEL } from '../core/labels.ts'
 import { malformed, ok, type Result } from '../core/result.ts'
 import { SHOWN_LABELS } from '../credentials/view/view.ts'
 
@@ -57,14 +57,15 @@ export function parseListQuery(parameters: URLSearchParams): Result<ListQuery> {
   if (!labelSelector.ok) return labelSelector
   const fieldSelector = parseFieldSelector(parameters.get('fieldSelector') ?? '')
   if (!fieldSelector.ok) return fieldSelector
+  const { fields, selectsTeams } = fieldSelector.value
   const exactName = exactNameIn(parameters.get('fieldSelector') ?? '')
   const limit = parameters.get('limit') ?? ''
   if (!/^\d{0,9}$/.test(limit)) return malformed('limit must be a whole number')
   const next = parameters.get('continue')
   const page = { ...(Number(limit) > 0 && { limit: Number(limit) }), ...(next && { continue: next }) }
   return ok({
-    labelSelector: labelSelector.value,
-    ...(fieldSelector.value && { fieldSelector: fieldSelector.value }),
+    labelSelector: [labelSelector.value, selectsTeams && TEAM_LABEL].filter(Boolean).join(),
+    ...(fields && { fieldSelector: fields }),
     ...(exactName && { exactName }),
     ...(watch ? { watch: watch.value } : page),
   })
@@ -138,24 +139,31 @@ function parseLabelSelector(selector: string): Result<string> {
   return ok([...parts].join())
 }
 
+/** Selects the teams themselves, which have no user. Of the Secrets with a team's label, only theirs are Opaque. */
+const WITHOUT_USER = /^spec\.user\s*==?$/
+
 /**
  * Turns a field selector over Credentials into one over their Secrets. `metadata.name` and `metadata.namespace` are
- * selectable, with `=`, `==` and `!=`. Fails with `request_malformed`.
+ * selectable, with `=`, `==` and `!=`, and so is an empty `spec.user`. Fails with `request_malformed`.
  */
-function parseFieldSelector(selector: string): Result<string> {
+function parseFieldSelector(selector: string): Result<{ fields: string; selectsTeams: boolean }> {
   if (selector.length > MAX_SELECTOR)
     return malformed(`fieldSelector is longer than ${MAX_SELECTOR} characters`)
-  const parts: string[] = []
-  for (const requirement of selector.split(',').map((part) => part.trim())) {
-    if (requirement === '') continue
+  const requirements = selector.split(',').map((part) => part.trim())
+  const selectsTeams = requirements.some((requirement) => WITHOUT_USER.test(requirement))
+  const parts = selectsTeams ? ['type=Opaque'] : []
+  for (const requirement of requirements) {
+    if (requirement === '' || WITHOUT_USER.test(requirement)) continue
     const match = /^(metadata\.name|metadata\.namespace)\s*(==|=|!=)\s*([a-z0-9.-]*)$/.exec(requirement)
     if (match === null) {
-      return malformed('fieldSelector may compare metadata.name and metadata.namespace only')
+      return malformed(
+        'fieldSelector may only compare metadata.name and metadata.namespace, and select teams with "spec.user="',
+      )
     }
     const [, field = '', operator = '', value = ''] = match
     parts.push(`${field}${operator}${value}${field === 'metadata.name' ? '.account' : ''}`)
   }
-  return ok(parts.join(','))
+  return ok({ fields: parts.join(), selectsTeams })
 }
 
 /**

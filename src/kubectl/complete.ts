@@ -3,8 +3,9 @@
  * service. kubectl reaches it through the programs `kubectl_complete-mint` and `kubectl_complete-revoke`.
  */
 import { isName } from '../client/address.ts'
-import { type Credential, createClient } from '../client/client.ts'
+import { type Credential, createClient, type ListOptions } from '../client/client.ts'
 import { readPages } from '../client/pages.ts'
+import { TEAM_LABEL } from '../core/labels.ts'
 import { visible } from '../core/text.ts'
 import { whenAborted } from '../core/time-limit.ts'
 import { type KubectlScope, targetSoFar } from './command-line.ts'
@@ -58,11 +59,12 @@ export async function completionsOf(
     )
   const target = targetSoFar(verb, before)
   if (!target) return offer(word, [])
-  const { credentials, allowedNames, hasTimedOut } = await findNames(verb, target, io)
+  const wantsTeams = before.includes('--everyone')
+  const memberStart = verb === 'revoke' && !wantsTeams ? word : undefined
+  const { credentials, allowedNames, hasTimedOut } = await findNames(verb, target, memberStart, io)
   const hint = hasTimedOut ? TIMEOUT_HINT : undefined
-  if (before.includes('--everyone')) return offer(word, credentials.filter(isTeam).map(lineOf), hint)
-  const candidates = credentials.filter((credential) => verb === 'revoke' || !isPersonal(credential))
-  return offer(word, [...candidates.map(lineOf), ...allowedNames], hint)
+  if (wantsTeams) return offer(word, credentials.filter(isTeam).map(lineOf), hint)
+  return offer(word, [...credentials.map(lineOf), ...allowedNames], hint)
 }
 
 const TIMEOUT_HINT =
@@ -81,13 +83,19 @@ interface Names {
   readonly hasTimedOut: boolean
 }
 
-/** Lists credentials until the last page or the timeout. */
+/**
+ * Lists the accounts and teams until the last page or the timeout. Teams can have thousands of members, so these are
+ * listed only once `memberStart` leaves a single team.
+ */
 async function findNames(
   verb: PluginVerb,
   target: KubectlScope,
+  memberStart: string | undefined,
   { env, open, signal }: Completing,
 ): Promise<Names> {
-  const found: Credential[] = []
+  const accounts: Credential[] = []
+  const teams: Credential[] = []
+  const members: Credential[] = []
   let allowedNames: readonly string[] = []
   async function readAll() {
     const { group, namespace, mintService, cluster, server } = await openConnection(target, {
@@ -97,9 +105,16 @@ async function findNames(
       isUnattended: true,
     })
     const client = createClient({ baseUrl: BASE_URL, exchange: mintService.exchange, group })
-    const last = await readPages(found, (next) =>
-      client.list(namespace, { limit: PAGE, signal, continue: next }),
-    )
+    const list = (found: Credential[], selectors: ListOptions) =>
+      readPages(found, (next) =>
+        client.list(namespace, { ...selectors, limit: PAGE, signal, continue: next }),
+      )
+    const [last] = await Promise.all([
+      list(accounts, { labelSelector: `!${TEAM_LABEL}` }),
+      list(teams, { fieldSelector: 'spec.user=' }),
+    ])
+    const team = memberStart === undefined ? undefined : findOnlyTeam(teams, memberStart)
+    if (team) await list(members, { labelSelector: `${TEAM_LABEL}=${team.split('.').at(-1)}` })
     // Kubernetes would list the permissions of the kubeconfig's user, not those of the token.
     if (last.ok || last.failure.code !== 403 || server) return
     const permissions = await askForPermissions(cluster.exchange, { verb, group, namespace })
@@ -107,11 +122,18 @@ async function findNames(
   }
   // Completion cannot show errors.
   await Promise.race([readAll(), whenAborted(signal)]).catch(() => undefined)
-  return {
-    credentials: found.filter(({ metadata }) => isName(metadata.name)),
-    allowedNames,
-    hasTimedOut: signal.aborted,
-  }
+  const credentials = [...accounts, ...teams, ...members.filter(isPersonal)]
+    .filter(({ metadata }) => isName(metadata.name))
+    .sort((a, b) => (a.metadata.name < b.metadata.name ? -1 : 1))
+  return { credentials, allowedNames, hasTimedOut: signal.aborted }
+}
+
+/** The name of the team whose members can begin with this text, if there is exactly one. */
+function findOnlyTeam(teams: readonly Credential[], start: string): string | undefined {
+  const [only, another] = teams
+    .map(({ metadata }) => metadata.name)
+    .filter((name) => name.startsWith(start) || start.startsWith(`${name}.`))
+  return another ? undefined : only
 }
 
 const lineOf = (credential: Credential): string =>

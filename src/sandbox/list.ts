@@ -34,9 +34,14 @@ function labelSelector(term: string): Selector {
   }
 }
 
+const FIELDS_OF_KIND: Readonly<Record<string, readonly string[]>> = {
+  Pod: ['status.phase'],
+  Secret: ['type'],
+}
+
 function fieldSelector({ kind }: ResourceType, term: string): Selector {
   const [, field = '', operator, value] = /^([\w.]+)(==?|!=)([^=\\]*)$/.exec(term) ?? []
-  const supported = ['metadata.name', 'metadata.namespace', ...(kind === 'Pod' ? ['status.phase'] : [])]
+  const supported = ['metadata.name', 'metadata.namespace', ...(FIELDS_OF_KIND[kind] ?? [])]
   if (!supported.includes(field)) throw badRequest(`the sandbox does not support the field selector ${term}`)
   return (object) => (textAt(object, ...field.split('.')) === value) !== (operator === '!=')
 }

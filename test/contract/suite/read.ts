@@ -94,6 +94,7 @@ export function read({ tenant }: Contract): void {
       ],
       ['fieldSelector=metadata.name!=postgres-orders.web', ['mariadb-shop.app', 'postgres-orders.report']],
       ['fieldSelector=metadata.name=nothing', []],
+      ['fieldSelector=spec.user=', []],
       [
         'labelSelector=&fieldSelector=',
         ['mariadb-shop.app', 'postgres-orders.report', 'postgres-orders.web'],
@@ -110,6 +111,7 @@ export function read({ tenant }: Contract): void {
       ['labelSelector=a&labelSelector=b', 400],
       ['fieldSelector=data.username=web', 400],
       ['fieldSelector=type=x', 400],
+      ['fieldSelector=spec.user=web', 400],
       ['limit=ten', 400],
       ['limit=-1', 400],
       ['limit=1&limit=2', 400],

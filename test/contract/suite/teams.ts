@@ -128,6 +128,7 @@ export function teams({ tenant }: Contract): void {
         [TEAM, '', undefined],
         [ownAccount(acme), username, own.person],
       ])
+      expect((await acme.list('fieldSelector=spec.user=')).body.items).toEqual([items[0]])
       const { body } = await acme.get(TEAM, MEMBER)
       expect(body).toMatchObject({ metadata: { name: TEAM }, spec: own, status: { password: { id } } })
       expect((await acme.list(`fieldSelector=metadata.name=${TEAM}`, MEMBER)).body.items).toEqual([body])

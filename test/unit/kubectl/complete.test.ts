@@ -24,9 +24,17 @@ async function completed(
   respond: (request: Request) => Response | Promise<Response> = TWO,
   signal: AbortSignal = new AbortController().signal,
 ) {
-  const { open, opened, requests } = fakeKubectl(respond, 'tenant-acme')
+  const asksForTeams = ({ url }: Request) => new URL(url).searchParams.has('fieldSelector')
+  const { open, opened, requests } = fakeKubectl(
+    (request) => (asksForTeams(request) ? page([]) : respond(request)),
+    'tenant-acme',
+  )
   const output = await completionsOf('mint', words, { env: {}, signal, open })
-  return { output, opened, requests: requests.map(({ url }) => new URL(url)) }
+  return {
+    output,
+    opened,
+    requests: requests.filter((each) => !asksForTeams(each)).map(({ url }) => new URL(url)),
+  }
 }
 
 // ":4" is ShellCompDirectiveNoFileComp, ":0" leaves it to the shell, which offers files
@@ -71,19 +79,41 @@ describe('names', () => {
   })
 
   test.each([
-    ['mint', [''], 'a.team\tteam\n:4\n'],
-    ['revoke', [''], 'a.team\tteam\na.team.jane\tuser jane, Minted\n:4\n'],
-    ['revoke', ['--everyone', ''], 'a.team\tteam\n:4\n'],
-    ['revoke', ['--person=jane', ''], ':4\n'],
-  ] as const)('of a team and its members are filtered for %s %j', async (verb, words, output) => {
-    const items = [
-      { ...credential('a.team'), spec: { user: '', team: 'a.team' } },
-      { ...credential('a.team.jane'), spec: { user: 'jane', team: 'a.team', person: 'jane' } },
-    ]
-    const { open } = fakeKubectl(async () => Response.json({ ...Object(await page([]).json()), items }), 'db')
-    expect(await completionsOf(verb, words, { env: {}, open, signal: new AbortController().signal })).toBe(
-      output,
+    ['mint', [''], 'a.ops a.ops2 a.web b.ops', []],
+    ['mint', ['a.ops.'], '', []],
+    ['revoke', [''], 'a.ops a.ops2 a.web b.ops', []],
+    ['revoke', ['a.ops'], 'a.ops a.ops2', []],
+    ['revoke', ['a.ops.'], 'a.ops.jane', ['ops']],
+    ['revoke', ['a.ops2.j'], 'a.ops2.jane', ['ops2']],
+    ['revoke', ['b'], 'b.ops b.ops.jane', ['ops']],
+    ['revoke', ['--everyone', ''], 'a.ops a.ops2 b.ops', []],
+    ['revoke', ['--everyone', 'b'], 'b.ops', []],
+    ['revoke', ['--person=jane', ''], '', []],
+  ] as const)('of teams and members for %s %j', async (verb, words, names, listedTeams) => {
+    const teams = ['a.ops', 'a.ops2', 'b.ops'].map((team) => ({
+      ...credential(team),
+      spec: { user: '', team },
+    }))
+    const members = teams.map(({ spec: { team } }) => ({
+      ...credential(`${team}.jane`),
+      spec: { user: 'jane', team, person: 'jane' },
+    }))
+    const listed: string[] = []
+    function select(query: URLSearchParams) {
+      if (query.get('fieldSelector') === 'spec.user=') return teams
+      const [key, label] = String(query.get('labelSelector')).split('=')
+      if (key === '!credentials.cozystack.io/team') return [credential('a.web')]
+      listed.push(String(label))
+      return [...teams, ...members].filter(({ spec }) => spec.team.endsWith(`.${label}`))
+    }
+    const { open } = fakeKubectl(
+      async ({ url }) =>
+        Response.json({ ...Object(await page([]).json()), items: select(new URL(url).searchParams) }),
+      'db',
     )
+    const output = await completionsOf(verb, words, { env: {}, open, signal: new AbortController().signal })
+    expect(output.match(/^.*(?=\t)/gm)?.join(' ') ?? '').toBe(names)
+    expect(listed).toEqual(listedTeams)
   })
 
   test('are requested page by page', async () => {
@@ -93,7 +123,14 @@ describe('names', () => {
         : page(['a.a'], 'second'),
     )
     expect(output).toBe('a.a\tPostgres orders, Minted\nb.b\tPostgres orders, Minted\n:4\n')
-    expect(requests.map(({ search }) => search)).toEqual(['?limit=500', '?continue=second&limit=500'])
+    const asked = requests.map(({ searchParams }) => [
+      searchParams.get('limit'),
+      searchParams.get('continue'),
+    ])
+    expect(asked).toEqual([
+      ['500', null],
+      ['500', 'second'],
+    ])
   })
 
   test.each([
