@@ -1,6 +1,6 @@
 /** Percona's operators for MongoDB and XtraDB Cluster. */
 
-import { sha256 } from '#digests'
+import { sha256, sha256Hex } from '#digests'
 import { remark } from '../core/finding.ts'
 import { read, SECRET_KEY } from '../core/shape.ts'
 import { utf8 } from '../core/text.ts'
@@ -63,7 +63,7 @@ export const percona: Engine = {
           return cannotWork(
             `${WHO} takes the stored hash for the password itself: use the format plaintext, and mint again`,
           )
-        return digest === sha256(utf8(value)).toHex() ? applied(WHO) : pending(WHO)
+        return digest === sha256Hex(value) ? applied(WHO) : pending(WHO)
       }),
 }
 

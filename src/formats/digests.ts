@@ -5,6 +5,7 @@
 import { hmac } from '@noble/hashes/hmac.js'
 import * as legacy from '@noble/hashes/legacy.js'
 import * as sha2 from '@noble/hashes/sha2.js'
+import { utf8 } from '../core/text.ts'
 
 export type Digest = (data: Uint8Array) => Uint8Array
 
@@ -12,6 +13,9 @@ export const md5: Digest = legacy.md5
 export const sha1: Digest = legacy.sha1
 export const sha256: Digest = sha2.sha256
 export const sha512: Digest = sha2.sha512
+
+/** The SHA-256 of UTF-8 text, in hex. */
+export const sha256Hex = (text: string): string => sha2.sha256(utf8(text)).toHex()
 
 export const hmacSha256 = (key: Uint8Array, data: Uint8Array): Uint8Array => hmac(sha2.sha256, key, data)
 

@@ -1,7 +1,6 @@
 /** Caches and serves the discovery and OpenAPI documents, with an ETag. They do not change while the process runs. */
 import type { Context, Handler, MiddlewareHandler } from 'hono'
-import { sha256 } from '#digests'
-import { utf8 } from '../core/text.ts'
+import { sha256Hex } from '#digests'
 import { json, reject } from './answer.ts'
 import type { Env } from './context.ts'
 import { negotiate } from './media-type.ts'
@@ -25,7 +24,7 @@ export function lazily(build: () => unknown): () => Promise<PublicDocument> {
 
 const documentOf = (body: unknown): PublicDocument => ({
   body,
-  hash: sha256(utf8(JSON.stringify(body))).toHex(),
+  hash: sha256Hex(JSON.stringify(body)),
 })
 
 /** Sends the document, or 304 if the client has it. By default caches must revalidate, because an upgrade changes it. */

@@ -3,9 +3,13 @@
  * clock of a pod can be wrong.
  */
 import type { Deps, Fetch, Log } from '../core/deps.ts'
+import { rememberLast } from '../core/shape.ts'
 import { parseHttpDate } from '../core/text.ts'
 import { isFresh } from '../core/time-limit.ts'
 import type { Send } from './send.ts'
+
+/** All responses within one second have the same header. */
+const parseDate = rememberLast(parseHttpDate)
 
 /** The resolution of the `Date` header, which has whole seconds. */
 const RESOLUTION_MS = 1000
@@ -53,7 +57,7 @@ export function createServerClock(now: Deps['now'], log?: Log) {
     const sentAt = now()
     const response = await call()
     // An error may come from a proxy, with the proxy's clock.
-    const date = response.status < 300 ? parseHttpDate(dateOf(response) ?? '') : undefined
+    const date = response.status < 300 ? parseDate(dateOf(response) ?? '') : undefined
     if (date !== undefined) learn(date, sentAt, now())
     return response
   }

@@ -10,7 +10,7 @@ import { hasAccountLabel } from './account-secret.ts'
 import { DELIVER_TO, readDeliverTo } from './consent.ts'
 import { declaredLocation } from './origin.ts'
 import { readRecord } from './record.ts'
-import { valueId, valuesAt } from './value-location.ts'
+import { type Value, valueId, valuesAt } from './value-location.ts'
 
 /** The label that holds the expiry time in seconds since the epoch, which a label selector can compare. */
 export const EXPIRES_LABEL = 'credentials.cozystack.io/expires'
@@ -24,9 +24,12 @@ export const MAX_SECONDS = 2 ** 32
 export function readExpiryTime(secret: Secret, record = readRecord(secret.metadata.annotations)) {
   const { operation, wrote, expiresAt } = record?.history[0] ?? {}
   if (operation !== 'Mint' || !wrote || !expiresAt) return undefined
-  const held = [wrote, declaredLocation(secret)].flatMap((location) => valuesAt(secret.data, location))
+  const isMinted = ({ text }: Value) => valueId(text) === wrote.id
+  const written = valuesAt(secret.data, wrote)
+  if (written.some(isMinted)) return expiresAt
+  const declared = valuesAt(secret.data, declaredLocation(secret))
   // If the value was only removed, a database still has it.
-  return held.length === 0 || held.some(({ text }) => valueId(text) === wrote.id) ? expiresAt : undefined
+  return declared.some(isMinted) || written.length + declared.length === 0 ? expiresAt : undefined
 }
 
 export const hasPassed = (expiresAt: string | undefined, now: number): boolean =>

@@ -2,9 +2,9 @@
  * Locates the value of an account in a Secret: a whole key, one line of an htpasswd file, or part of a template. Files
  * are handled as byte strings, which preserves the lines of other users in any encoding.
  */
-import { sha256 } from '#digests'
+import { sha256Hex } from '#digests'
 import { textAt } from '../../core/json.ts'
-import { decodeData, encodeData, utf8 } from '../../core/text.ts'
+import { decodeData, encodeData } from '../../core/text.ts'
 import type { Format } from '../../formats/format.ts'
 import { formats } from '../../formats/index.ts'
 import type { Secret } from '../../k8s/objects.ts'
@@ -42,9 +42,7 @@ export const isPasswordKey = (key: string): boolean => /^(?!\.$|\.\.|username$)[
 export const valueId = (stored: string): string => shortDigest('stored value', stored)
 
 export const shortDigest = (domain: string, text: string): string =>
-  sha256(utf8(`mintonce ${domain}\0${text}`))
-    .subarray(0, 8)
-    .toHex()
+  sha256Hex(`mintonce ${domain}\0${text}`).slice(0, 16)
 
 const FORMATS = [...formats.values()]
 

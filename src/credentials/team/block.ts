@@ -2,10 +2,10 @@
  * A block keeps one Kubernetes username from minting in any team of a namespace. It is a ConfigMap, which
  * `kubectl revoke --block` creates. Only its name has an effect: the label and the data are for people and reports.
  */
-import { sha256 } from '#digests'
+import { sha256Hex } from '#digests'
 import { filledAt } from '../../core/json.ts'
 import { BLOCK_LABEL } from '../../core/labels.ts'
-import { tidy, utf8 } from '../../core/text.ts'
+import { tidy } from '../../core/text.ts'
 
 export { BLOCK_LABEL }
 
@@ -27,8 +27,7 @@ export interface Block {
 }
 
 /** The name of the ConfigMap that blocks a person. It is stored, so it must never change. */
-export const nameBlock = (person: string): string =>
-  `mintonce-block-${sha256(utf8(person)).subarray(0, 8).toHex()}`
+export const nameBlock = (person: string): string => `mintonce-block-${sha256Hex(person).slice(0, 16)}`
 
 /**
  * Reads the `data` of a block, whatever it contains. `person` is unchanged, so that `nameBlock` can show whether the

@@ -3,9 +3,8 @@
  * They apply only if the definition has a `valuesPath`. The mutating webhook writes them, which is called "wiring". An
  * entry is "ours" if it names a Secret `<release>.<account>.account`.
  */
-import { sha256 } from '#digests'
+import { sha256Hex } from '#digests'
 import { isObject, isSameJson, own, textAt } from '../../core/json.ts'
-import { utf8 } from '../../core/text.ts'
 import type { HelmRelease } from '../../k8s/objects.ts'
 import type { ReleaseWithRules } from './legacy.ts'
 import type { NamedAccount } from './release-accounts.ts'
@@ -32,7 +31,7 @@ export const referencesTo = (
         kind: 'Secret',
         name: secretName,
         valuesKey: 'password',
-        targetPath: `${valuesPath}.u${sha256(utf8(username)).toHex()}`,
+        targetPath: `${valuesPath}.u${sha256Hex(username)}`,
       }),
     )
     .toSorted((a, b) => (a.name < b.name ? -1 : 1))

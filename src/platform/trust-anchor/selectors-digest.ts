@@ -3,16 +3,15 @@
  * agree, or each would keep replacing the other's. It hashes what Go's `json.Marshal` makes of its type
  * `ApplicationDefinitionResources`: the fields in the order of their declaration, without the empty ones.
  */
-import { sha256 } from '#digests'
+import { sha256Hex } from '#digests'
 import { isObject, own, textAt, textsOf } from '../../core/json.ts'
-import { utf8 } from '../../core/text.ts'
 
 export function digestSelectors(secrets: unknown): string {
   const json = writeObject([
     ['exclude', writeList(own(secrets, 'exclude'), writeSelector)],
     ['include', writeList(own(secrets, 'include'), writeSelector)],
   ])
-  return sha256(utf8(json)).toHex()
+  return sha256Hex(json)
 }
 
 const writeSelector = (selector: unknown): string =>

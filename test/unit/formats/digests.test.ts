@@ -28,6 +28,10 @@ describe.each(ways)('digests %s', (_, { hmacSha256, pbkdf2Sha256, ...digests }) 
     expect(digests[name](utf8('abc')).toHex()).toBe(hex)
   })
 
+  test.each(['', 'abc', 'pässwörd 🔑', 'half \ud83d a pair'])('SHA-256 of the text %j', (text) => {
+    expect(digests.sha256Hex(text)).toBe(anywhere.sha256(utf8(text)).toHex())
+  })
+
   test('HMAC-SHA-256: RFC 4231, test case 2', () => {
     expect(hmacSha256(utf8('Jefe'), utf8('what do ya want for nothing?')).toHex()).toBe(
       '5bdcc146bf60754e6a042426089575c75a003f089d2739839dec58b964ec3843',
