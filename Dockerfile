@@ -13,6 +13,8 @@ COPY deploy/logins/crd.yaml deploy/logins/
 COPY deploy/operator/crd.yaml deploy/operator/
 COPY dev dev
 COPY src src
+COPY controllers controllers
+COPY cli cli
 RUN npm run build && mv dist/third-party third-party
 
 # Node and the libraries that it loads, with their licences and the package records that vulnerability scanners read.

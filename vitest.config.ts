@@ -72,7 +72,11 @@ export default defineConfig({
     reporters: ['default', './test/support/vitest/tally.ts'],
     setupFiles: process.env.TEST_TIMES ? ['test/support/vitest/cpu-time.ts'] : [],
     // `npm run coverage`. There is no threshold, because the other suites cover what needs a real server.
-    coverage: { include: ['src/**/*.{ts,tsx}'], exclude: ['**/*.d.ts'], reporter: ['text-summary', 'html'] },
+    coverage: {
+      include: ['{src,controllers,cli}/**/*.{ts,tsx}'],
+      exclude: ['**/*.d.ts'],
+      reporter: ['text-summary', 'html'],
+    },
     sequence: { sequencer: Sequencer },
     // Much of what is tested waits: a second worker uses the time on a machine with two cores.
     maxWorkers: 2,
@@ -81,7 +85,7 @@ export default defineConfig({
     hookTimeout: 180_000,
     expect: { poll: { timeout: 90_000 } },
     env: {
-      // Without this cache, each process that a test starts strips the types from `src` again.
+      // Without this cache, each process that a test starts strips the types from the source again.
       NODE_COMPILE_CACHE: join(cacheFolder(), 'node-compile-cache'),
       // A call of kubectl takes a third less CPU time when it collects garbage less often.
       GOGC: '400',

@@ -14,7 +14,7 @@ process.once('exit', () => proxy.kill())
 // These load while kubectl starts.
 const [{ request }, { connectOverWebSocket }] = await Promise.all([
   import('node:http'),
-  import('../src/kubectl/tunnel/websocket.ts'),
+  import('../cli/kubectl/tunnel/websocket.ts'),
   once(proxy.stdout, 'data'),
 ])
 

@@ -79,13 +79,13 @@ const OPTIONS: Readonly<Record<BundleName, BuildOptions>> = {
     entryPoints: [SERVER],
     plugins: [lazyBeside(SERVER), embedWebUiFiles],
   },
-  cli: { ...COMMANDS, entryPoints: ['src/cli.ts'], plugins: [embedWebUiFiles, embedFiles] },
+  cli: { ...COMMANDS, entryPoints: ['cli/cli.ts'], plugins: [embedWebUiFiles, embedFiles] },
   plugins: {
     ...COMMANDS,
     entryPoints: ['mint', 'revoke', 'complete-mint', 'complete-revoke'].map(
-      (name) => `src/kubectl/kubectl-${name}.ts`,
+      (name) => `cli/kubectl/kubectl-${name}.ts`,
     ),
-    plugins: [lazyBeside('src/kubectl/main.ts'), lazyBuiltins],
+    plugins: [lazyBeside('cli/kubectl/main.ts'), lazyBuiltins],
   },
   worker: {
     ...MINIFIED,

@@ -1,13 +1,8 @@
-import {
-  clusterBanner,
-  type Endpoint,
-  type NamedCluster,
-  sandboxBanner,
-} from '../src/cli/local-server/banner.ts'
-import { readManifests } from '../src/cli/local-server/manifests/read.ts'
-import { openShowcase } from '../src/cli/local-server/showcase.ts'
-import { printError } from '../src/cli/run/process.ts'
-import { openCluster } from '../src/cli/shared/cluster/connect.ts'
+import { clusterBanner, type Endpoint, type NamedCluster, sandboxBanner } from '../cli/local-server/banner.ts'
+import { readManifests } from '../cli/local-server/manifests/read.ts'
+import { openShowcase } from '../cli/local-server/showcase.ts'
+import { printError } from '../cli/run/process.ts'
+import { openCluster } from '../cli/shared/cluster/connect.ts'
 import type { Config } from '../src/config/config.ts'
 import type { Fetch } from '../src/core/deps.ts'
 import { orBadGateway } from './kube-binding.ts'

@@ -1,6 +1,6 @@
 import { resolve } from 'node:path'
 import { parseArgs } from 'node:util'
-import type { ClusterOptions } from '../src/cli/shared/cluster/connect.ts'
+import type { ClusterOptions } from '../cli/shared/cluster/connect.ts'
 
 export interface Options {
   readonly help: boolean

@@ -96,11 +96,11 @@ export const sampled = <T>(cases: readonly T[]): T[] => cases.filter((_, index) 
  * No test in them may depend on a row. That excludes the contract, which searches the output of earlier tests for leaks.
  */
 export const SAMPLED_FILES: readonly string[] = [
-  'unit/cli/{check,doctor,import,rotate}/**/*',
+  'unit/cli/{check,conversion,doctor,import,jobs,rotate}/**/*',
   'unit/controllers/logins/{consumer-lists,interrupted,responses}',
   'unit/controllers/operator/{operator,silent-connections,reconcile/**/*}',
-  'unit/credentials/{secret/random-edits,view/*}',
-  'unit/databases/admin-secret/password',
-  'unit/platform/**/*',
+  'unit/src/credentials/{secret/random-edits,view/*}',
+  'unit/controllers/databases/admin-secret/password',
+  'unit/src/platform/**/*',
   'unit/stored-data/*',
 ].map((name) => `test/${name}.test.ts`)

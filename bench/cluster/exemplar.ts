@@ -1,10 +1,11 @@
 /** One AccountSet, Login and team member with full histories, as the real components leave them. */
+
+import { openKubeconfig } from '../../cli/shared/k8s/node-kubeconfig.ts'
+import { accountSetsPath, loginsPath, secretsPath } from '../../controllers/k8s/paths.ts'
 import { createClient } from '../../src/client/client.ts'
 import { readPerson, readTeam } from '../../src/credentials/team/secrets.ts'
-import { accountSetsPath, loginsPath, secretsPath } from '../../src/k8s/client/paths.ts'
 import { ACCOUNT_SET_API_VERSION } from '../../src/k8s/crds/account-set.ts'
 import { LOGIN_API_VERSION, type Login, readyCondition } from '../../src/k8s/crds/login.ts'
-import { openKubeconfig } from '../../src/k8s/node-kubeconfig.ts'
 import type { Secret } from '../../src/k8s/objects.ts'
 import { KUBE_ORIGIN } from '../../src/k8s/send.ts'
 import { GROUP } from '../../test/support/control-plane/aggregated.ts'

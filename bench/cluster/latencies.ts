@@ -1,7 +1,7 @@
 /** The latencies in a seeded cluster. Each sample concerns another AccountSet. */
 import { setTimeout as sleep } from 'node:timers/promises'
+import { loginsPath } from '../../controllers/k8s/paths.ts'
 import type { Answer } from '../../src/client/client.ts'
-import { loginsPath } from '../../src/k8s/client/paths.ts'
 import { type Login, readyCondition } from '../../src/k8s/crds/login.ts'
 import type { Line } from '../figures.ts'
 import { type Bench, inPairs, timed } from '../measure.ts'

@@ -1,14 +1,14 @@
 /** Fills a cluster with copies of the exemplar, in Kubernetes and in PostgreSQL. No component runs meanwhile. */
 import pg from 'pg'
+import { loginsPath, secretsPath } from '../../controllers/k8s/paths.ts'
 import {
   type Delivery,
   readDelivery,
   readUserCredentials,
   render,
-} from '../../src/controllers/logins/secret/secret.ts'
+} from '../../controllers/logins/secret/secret.ts'
 import { encodeData, toTimestamp } from '../../src/core/text.ts'
 import { namePerson } from '../../src/credentials/team/names.ts'
-import { loginsPath, secretsPath } from '../../src/k8s/client/paths.ts'
 import { LOGIN_API_VERSION } from '../../src/k8s/crds/login.ts'
 import type { Secret } from '../../src/k8s/objects.ts'
 import { decode } from '../../test/support/kube.ts'

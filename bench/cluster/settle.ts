@@ -1,7 +1,7 @@
 /** Starts components in a seeded cluster, and waits until they have looked at everything once. */
 import { setTimeout as sleep } from 'node:timers/promises'
-import { readyCondition as readyOfSet } from '../../src/controllers/operator/reconcile/status.ts'
-import { accountSetsPath, loginsPath } from '../../src/k8s/client/paths.ts'
+import { accountSetsPath, loginsPath } from '../../controllers/k8s/paths.ts'
+import { readyCondition as readyOfSet } from '../../controllers/operator/reconcile/status.ts'
 import type { AccountSet } from '../../src/k8s/crds/account-set.ts'
 import { type Login, readyCondition } from '../../src/k8s/crds/login.ts'
 import { say } from '../measure.ts'

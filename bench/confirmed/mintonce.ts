@@ -1,7 +1,8 @@
 /** mintonce's side of the work: an AccountSet, whose accounts are used in turn. */
+
+import { accountSetsPath } from '../../controllers/k8s/paths.ts'
 import { findApplied } from '../../src/client/applied.ts'
 import { forEachLimited } from '../../src/core/concurrency.ts'
-import { accountSetsPath } from '../../src/k8s/client/paths.ts'
 import { ACCOUNT_SET_API_VERSION } from '../../src/k8s/crds/account-set.ts'
 import { GROUP } from '../../test/support/control-plane/aggregated.ts'
 import type { Login } from '../../test/support/databases/server.ts'

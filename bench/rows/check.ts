@@ -1,6 +1,6 @@
 /** How the CPU time of `check` and `doctor` grows with their input. They run in this process, so that Node's start hides nothing. */
 import { stringify } from 'yaml'
-import { examine } from '../../src/cli/doctor/doctor.ts'
+import { examine } from '../../cli/doctor/doctor.ts'
 import { serveLists } from '../../test/support/in-memory/listed-cluster.ts'
 import type { Anything } from '../../test/support/kube.ts'
 import { checkObjects, check as checkTexts } from '../../test/support/processes/check.ts'

@@ -1,7 +1,7 @@
 /** `kubectl-mint --server`, from spawn until it exits. The mint service uses the in-memory API, so the client dominates. */
 import { writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
-import { TENANT } from '../../src/sandbox/example.ts'
+import { TENANT } from '../../cli/sandbox/example.ts'
 import { createAuthority } from '../../test/support/certificates.ts'
 import { serveCommand } from '../../test/support/processes/cli.ts'
 import { succeed } from '../../test/support/processes/command.ts'

@@ -3,10 +3,10 @@
  * database code, because Kubernetes would add the same time to both sides.
  */
 import { randomBytes } from 'node:crypto'
-import { openDatabase } from '../../src/controllers/operator/connections/open-database.ts'
+import type { DesiredPassword } from '../../controllers/databases/desired-user.ts'
+import { SERVERS } from '../../controllers/databases/index.ts'
+import { openDatabase } from '../../controllers/operator/connections/open-database.ts'
 import { valueId } from '../../src/credentials/secret/value-location.ts'
-import type { DesiredPassword } from '../../src/databases/desired-user.ts'
-import { SERVERS } from '../../src/databases/index.ts'
 import { formats } from '../../src/formats/index.ts'
 import { iniIgnoringOptions, startPgbouncer } from '../../test/support/databases/pgbouncer.ts'
 import { startPostgresql } from '../../test/support/databases/postgresql.ts'

@@ -1,15 +1,15 @@
 /** Work on many releases. Except for the list, mintonce's code runs in this process, as its baseline does. */
 
+import { createConversionKube } from '../../cli/conversion/conversion-kube.ts'
+import { kindsToConvert } from '../../cli/conversion/definitions.ts'
+import { hook } from '../../cli/conversion/hook.ts'
 import { noMetrics } from '../../src/core/deps.ts'
 import { createExpiry } from '../../src/credentials/expiry/expiry.ts'
 import { ACCOUNT_SELECTOR } from '../../src/credentials/view/view.ts'
 import { createDefinitionLookup } from '../../src/definitions/lookup.ts'
 import { createKube } from '../../src/k8s/adapter.ts'
-import { createConversionKube } from '../../src/k8s/conversion-kube.ts'
 import { inClusterSend } from '../../src/k8s/node-in-cluster.ts'
 import { createPlatformAccounts } from '../../src/platform/accounts/platform-accounts.ts'
-import { kindsToConvert } from '../../src/platform/conversion/definitions.ts'
-import { hook } from '../../src/platform/conversion/hook.ts'
 import { syncAll } from '../../src/platform/sync/sync-all.ts'
 import { landed } from '../../test/contract/syncing.ts'
 import { releaseOf } from '../../test/contract/tenant.ts'

@@ -1,6 +1,6 @@
 /** The operator, as its manifest starts it, with 100 accounts and then with 1,000 on real PostgreSQL servers. */
 import { setTimeout as sleep } from 'node:timers/promises'
-import { readyCondition } from '../../src/controllers/operator/reconcile/status.ts'
+import { readyCondition } from '../../controllers/operator/reconcile/status.ts'
 import type { AccountSet } from '../../src/k8s/crds/account-set.ts'
 import {
   type AccountSetPlace,

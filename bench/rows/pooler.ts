@@ -1,6 +1,6 @@
 /** The cost of `spec.server.poolerAuth`: one operator serves two AccountSets on one server, and only one has the field. */
 import { setTimeout as sleep } from 'node:timers/promises'
-import { readyCondition } from '../../src/controllers/operator/reconcile/status.ts'
+import { readyCondition } from '../../controllers/operator/reconcile/status.ts'
 import { setsIn, startAccountSetPlace } from '../../test/support/control-plane/account-set-place.ts'
 import { asAdministrator, createLookupUser } from '../../test/support/databases/pgbouncer.ts'
 import { startPostgresql } from '../../test/support/databases/postgresql.ts'

@@ -1,7 +1,7 @@
 /** The operator's grants and `mintonce import`, on a database with 1,000 tables and on one with 10,000. */
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
-import { readyCondition } from '../../src/controllers/operator/reconcile/status.ts'
+import { readyCondition } from '../../controllers/operator/reconcile/status.ts'
 import type { AccountSet } from '../../src/k8s/crds/account-set.ts'
 import {
   type AccountSetPlace,

@@ -1,5 +1,5 @@
 # `mintonce check` also applies these rules. If you add a `pattern`, add its error message to
-# src/cli/shared/manifests/crd/patterns.ts.
+# cli/shared/manifests/crd/patterns.ts.
 apiVersion: apiextensions.k8s.io/v1
 kind: CustomResourceDefinition
 metadata:

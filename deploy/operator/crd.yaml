@@ -1,4 +1,4 @@
-# `mintonce check` applies these rules too. When you add a `pattern`, describe it in src/cli/shared/manifests/crd/patterns.ts.
+# `mintonce check` applies these rules too. When you add a `pattern`, describe it in cli/shared/manifests/crd/patterns.ts.
 apiVersion: apiextensions.k8s.io/v1
 kind: CustomResourceDefinition
 metadata:

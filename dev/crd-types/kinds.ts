@@ -5,6 +5,8 @@ import { KINDS, type Kind } from '../reference/schemas.ts'
 export interface TypedKind extends Kind {
   /** The name of the generated files, without an extension. */
   readonly file: string
+  /** The folder of the shapes, if the mint service does not use them. */
+  readonly shapesFolder?: string
   /** The objects that get a named type and shape. All others are inlined. */
   readonly names: Readonly<Record<string, string>>
   /**
@@ -74,6 +76,7 @@ const ACCOUNT_SET: TypedKind = {
 const LOGIN: TypedKind = {
   ...KINDS.Login,
   file: 'login',
+  shapesFolder: 'cli/shared/k8s/generated',
   names: {
     spec: 'LoginSpec',
     status: 'LoginStatus',

@@ -1,10 +1,10 @@
-/** The table and the recipes of docs/applications/helm-charts.md, from src/cli/shared/charts. The rest of that page is written manually. */
+/** The table and the recipes of docs/applications/helm-charts.md, from cli/shared/charts. The rest of that page is written manually. */
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { Document, isCollection, isPair, visit } from 'yaml'
-import type { Chart, Recipe, SavedPassword } from '../../src/cli/shared/charts/chart.ts'
-import { CHARTS } from '../../src/cli/shared/charts/charts.ts'
-import { describeOverride } from '../../src/cli/shared/charts/saved-password.ts'
+import type { Chart, Recipe, SavedPassword } from '../../cli/shared/charts/chart.ts'
+import { CHARTS } from '../../cli/shared/charts/charts.ts'
+import { describeOverride } from '../../cli/shared/charts/saved-password.ts'
 import { isObject, type Json } from '../../src/core/json.ts'
 import { anchorOf, code, listOf, table } from './markdown.ts'
 
@@ -123,7 +123,7 @@ export function chartsPage(): string {
     ]),
   )
   const notice =
-    '<!-- Do not edit: "npm run docs:reference" generates this section and the table above from src/cli/shared/charts. -->'
+    '<!-- Do not edit: "npm run docs:reference" generates this section and the table above from cli/shared/charts. -->'
   const recipes = [RECIPES_HEADING, notice, ...CHARTS.flatMap(blocksOf)]
   return `${introduction.replace(TABLE, () => overview)}${recipes.join('\n\n')}\n`
 }

@@ -1,6 +1,6 @@
 /** A page for each kind: its fields, and the reasons of its conditions. */
 import { readFileSync } from 'node:fs'
-import { REASONS } from '../../src/controllers/logins/status.ts'
+import { REASONS } from '../../controllers/logins/status.ts'
 import { childrenOf, fieldSections, fieldsOf, fieldTable, withoutRepeat } from './fields.ts'
 import { code, fromPlainText, listOf, type Page, tableByName } from './markdown.ts'
 import { KINDS, type Kind } from './schemas.ts'

@@ -1,5 +1,5 @@
 /** The pages that are not about one kind. */
-import { CAUSES } from '../../src/platform/conversion/skip-causes.ts'
+import { CAUSES } from '../../cli/conversion/skip-causes.ts'
 import { fieldsOf, fieldTable } from './fields.ts'
 import { code, fromPlainText, type Page, table, tableByName } from './markdown.ts'
 import { KINDS } from './schemas.ts'
@@ -126,7 +126,7 @@ const platformReasons: Page = {
   file: 'platform-reasons.md',
   title: 'Platform reasons',
   subject: 'why a CA is not published, and why a conversion has left something out',
-  sources: ['dev/reference/tables/trust-anchor.ts', 'src/platform/conversion/skip-causes.ts'],
+  sources: ['dev/reference/tables/trust-anchor.ts', 'cli/conversion/skip-causes.ts'],
   blocks: [
     '## Why a CA is not published',
     "A [TenantProjection's](../platform/publishing-ca-certificates.md) condition `Ready` has one of these reasons.",

@@ -16,7 +16,7 @@ const PLUGINS = {
 export async function writePlugins(out: string, homepage: string): Promise<void> {
   await using scratch = await scratchFolder()
   const folder = scratch.path
-  const entryPoints = Object.keys(PLUGINS).map((name) => `src/kubectl/kubectl-${name}.ts`)
+  const entryPoints = Object.keys(PLUGINS).map((name) => `cli/kubectl/kubectl-${name}.ts`)
   const { inputs } = await bundle('plugins', folder, { entryPoints, legalComments: 'eof' })
   await writeFile(join(folder, 'package.json'), '{"type":"module"}\n')
   await cp(join(ROOT, 'LICENSE'), join(folder, 'LICENSE'))

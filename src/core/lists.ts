@@ -1,7 +1,7 @@
 /** Shortens lists for messages, which must stay readable and fit into an Event or a status. */
 
 /**
- * Returns "and N more". Stored conversion records contain this phrase, and `platform/conversion/recorded-release.ts`
+ * Returns "and N more". Stored conversion records contain this phrase, and `cli/conversion/recorded-release.ts`
  * parses it.
  */
 export const andMore = (count: number): string => `and ${count} more`

@@ -1,6 +1,6 @@
 /**
  * Implements `Kube` (`kube.ts`) on top of a `Send`, for the mint service and `mintonce convert`. `resource.ts` builds
- * the calls for each kind, and `call.ts` sends them. The controllers use `client/` instead.
+ * the calls for each kind, and `call.ts` sends them. The controllers use `controllers/k8s/` instead.
  */
 import type { Deps } from '../core/deps.ts'
 import { isObject, type Json } from '../core/json.ts'

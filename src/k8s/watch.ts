@@ -1,6 +1,6 @@
 /**
  * Kubernetes watches for the mint service. A watch here is a single connection, which is never reopened. The
- * controllers use the informer in `src/controllers/runtime/` instead.
+ * controllers use the informer in `controllers/runtime/` instead.
  */
 import { at, own, parseJson, textAt } from '../core/json.ts'
 import { ok, type Result } from '../core/result.ts'

@@ -2,7 +2,7 @@
  * Exits with a message if this version of Node is too old. Entry points import this file first, because an older Node
  * would start, and fail only when it handles a request.
  */
-import { complaintAboutNode } from '../kubectl/node-version.ts'
+import { complaintAboutNode } from './node-version.ts'
 
 const complaint = complaintAboutNode('mintonce')
 if (complaint !== undefined) {

@@ -5,7 +5,7 @@
 import { writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest'
-import type { Permission, Report } from '../../src/cli/access/report.ts'
+import type { Permission, Report } from '../../cli/access/report.ts'
 import { toTimestamp } from '../../src/core/text.ts'
 import { GROUP } from '../support/control-plane/aggregated.ts'
 import { API_VERSION } from '../support/control-plane/logins-place.ts'

@@ -5,7 +5,7 @@
 import { writeFile } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest'
-import type { Grant, Permission, Report } from '../../src/cli/access/report.ts'
+import type { Grant, Permission, Report } from '../../cli/access/report.ts'
 import { forEachLimited } from '../../src/core/concurrency.ts'
 import { workerd } from '../support/backends/workerd.ts'
 import { setsIn } from '../support/control-plane/account-set-place.ts'

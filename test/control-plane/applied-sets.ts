@@ -1,7 +1,7 @@
 /** Edits AccountSets as Flux and Helm 4 do: each edit is a server-side apply of the whole manifest. */
 import { expect, vi } from 'vitest'
+import { mergePatch } from '../../cli/sandbox/patch.ts'
 import { ACCOUNT_SET_API_VERSION } from '../../src/k8s/crds/account-set.ts'
-import { mergePatch } from '../../src/sandbox/patch.ts'
 import { setsIn } from '../support/control-plane/account-set-place.ts'
 import type { ControlPlane } from '../support/control-plane/start.ts'
 import { type Anything, adminOf } from '../support/kube.ts'

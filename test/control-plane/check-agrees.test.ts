@@ -1,6 +1,6 @@
 /** `mintonce check` and the API server judge alike: valid manifests are changed at random, and sent as dry runs. */
 import { afterAll, beforeAll, expect, test } from 'vitest'
-import { findRejections } from '../../src/cli/shared/manifests/crd/validate.ts'
+import { findRejections } from '../../cli/shared/manifests/crd/validate.ts'
 import { isObject } from '../../src/core/json.ts'
 import { ACCOUNT_SET_API_VERSION } from '../../src/k8s/crds/account-set.ts'
 import { type ControlPlane, startControlPlane } from '../support/control-plane/start.ts'

@@ -1,6 +1,6 @@
 /** docs/platform/tenants-on-cozystack.md, with the shipped webhooks. The Cozystack API server is simulated. */
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
-import { TENANT } from '../../src/sandbox/example.ts'
+import { TENANT } from '../../cli/sandbox/example.ts'
 import { GROUP } from '../contract/backend.ts'
 import { tenantAccess } from '../support/control-plane/cozystack.ts'
 import { applicationCrds, applyApplication, type Kind } from '../support/control-plane/cozystack-api.ts'

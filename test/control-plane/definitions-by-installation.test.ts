@@ -1,7 +1,7 @@
 /** A definition with accounts, under the roles and admission policies of each installation. The app runs in this process. */
 import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest'
-import { examine } from '../../src/cli/doctor/doctor.ts'
-import { openKubeconfig } from '../../src/k8s/node-kubeconfig.ts'
+import { examine } from '../../cli/doctor/doctor.ts'
+import { openKubeconfig } from '../../cli/shared/k8s/node-kubeconfig.ts'
 import type { Backend } from '../contract/backend.ts'
 import { declare } from '../contract/suite/self-declared.ts'
 import { createSyncing, deployedLongAgo, SEEDABLE } from '../contract/syncing.ts'

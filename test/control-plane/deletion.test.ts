@@ -3,12 +3,12 @@
  * process, with the shipped permissions and admission policies. Each test has its own namespace.
  */
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest'
-import { openCluster } from '../../src/cli/shared/cluster/connect.ts'
-import { openDatabase } from '../../src/controllers/operator/connections/open-database.ts'
-import { createCluster } from '../../src/controllers/operator/kubernetes/cluster.ts'
-import { startOperator } from '../../src/controllers/operator/operator.ts'
+import { openCluster } from '../../cli/shared/cluster/connect.ts'
+import { findUsernameProblem } from '../../controllers/databases/index.ts'
+import { openDatabase } from '../../controllers/operator/connections/open-database.ts'
+import { createCluster } from '../../controllers/operator/kubernetes/cluster.ts'
+import { startOperator } from '../../controllers/operator/operator.ts'
 import type { Fetch } from '../../src/core/deps.ts'
-import { findUsernameProblem } from '../../src/databases/index.ts'
 import { TAKE_OVER } from '../../src/k8s/crds/account-set.ts'
 import {
   type AccountSetPlace,

@@ -2,9 +2,9 @@
 import { randomBytes } from 'node:crypto'
 import { delimiter, dirname, join } from 'node:path'
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest'
-import { examine } from '../../src/cli/doctor/doctor.ts'
-import { startLoginController } from '../../src/controllers/logins/controller.ts'
-import { openKubeconfig } from '../../src/k8s/node-kubeconfig.ts'
+import { examine } from '../../cli/doctor/doctor.ts'
+import { openKubeconfig } from '../../cli/shared/k8s/node-kubeconfig.ts'
+import { startLoginController } from '../../controllers/logins/controller.ts'
 import { historyIn, secretOf } from '../contract/template-controller.ts'
 import { GROUP } from '../support/control-plane/aggregated.ts'
 import {

@@ -3,8 +3,8 @@
 import { spawn } from 'node:child_process'
 import { delimiter, dirname, join } from 'node:path'
 import { afterAll, beforeAll, expect, onTestFinished, test, vi } from 'vitest'
-import { completionsOf } from '../../src/kubectl/complete.ts'
-import { openKubectl } from '../../src/kubectl/kubectl.ts'
+import { completionsOf } from '../../cli/kubectl/complete.ts'
+import { openKubectl } from '../../cli/kubectl/kubectl.ts'
 import {
   type AccountSetPlace,
   setsIn,

@@ -5,7 +5,7 @@
 import { readFile, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest'
-import { EXIT } from '../../src/kubectl/exit-codes.ts'
+import { EXIT } from '../../cli/kubectl/exit-codes.ts'
 import {
   type AccountSetPlace,
   setsIn,

@@ -1,7 +1,7 @@
 /** The Login controller with its shipped permissions and policies, and the real Argo Rollouts controller. */
 import { setTimeout as sleep } from 'node:timers/promises'
 import { afterAll, beforeAll, describe, expect, onTestFinished, test, vi } from 'vitest'
-import type { State } from '../../src/controllers/logins/status.ts'
+import type { State } from '../../controllers/logins/status.ts'
 import { KUBE_ORIGIN } from '../../src/k8s/send.ts'
 import { createKubelet, startArgoRollouts } from '../support/control-plane/argo-rollouts.ts'
 import {

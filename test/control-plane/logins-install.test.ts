@@ -1,5 +1,5 @@
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
-import { LOGIN_LABEL } from '../../src/controllers/logins/secret/secret.ts'
+import { LOGIN_LABEL } from '../../controllers/logins/secret/secret.ts'
 import { LOGIN_API_VERSION } from '../../src/k8s/crds/login.ts'
 import { createHttpsClient, type HttpsClient } from '../../src/k8s/node-https.ts'
 import { build } from '../support/control-plane/shipped.ts'

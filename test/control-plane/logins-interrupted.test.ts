@@ -3,7 +3,7 @@
  * runs here, and the others need `SOAK=1`. `test/unit/controllers/logins/interrupted.test.ts` always runs all of them in memory.
  */
 import { afterAll, beforeAll, expect, test } from 'vitest'
-import type { State } from '../../src/controllers/logins/status.ts'
+import type { State } from '../../controllers/logins/status.ts'
 import {
   createLoginController,
   type Helper,

@@ -4,7 +4,7 @@ import { mkdir, readdir, writeFile } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { stringify } from 'yaml'
-import { examine } from '../../src/cli/doctor/doctor.ts'
+import { examine } from '../../cli/doctor/doctor.ts'
 import {
   accountSecret,
   createLoginController,

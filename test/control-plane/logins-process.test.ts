@@ -4,7 +4,7 @@ import { writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest'
-import { startLoginController } from '../../src/controllers/logins/controller.ts'
+import { startLoginController } from '../../controllers/logins/controller.ts'
 import { GROUP } from '../support/control-plane/aggregated.ts'
 import {
   API_VERSION,

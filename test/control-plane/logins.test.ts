@@ -1,7 +1,7 @@
 /** What the Login controller does in each situation of docs/applications/logins-and-rotation.md and docs/reference/rotation.md. */
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
-import { summarize } from '../../src/controllers/logins/login-summary.ts'
-import { reconcileLogin } from '../../src/controllers/logins/reconcile/reconcile.ts'
+import { summarize } from '../../controllers/logins/login-summary.ts'
+import { reconcileLogin } from '../../controllers/logins/reconcile/reconcile.ts'
 import { ADDRESS } from '../../src/credentials/secret/address.ts'
 import { TLS_CA } from '../../src/credentials/secret/tls.ts'
 import {

@@ -6,12 +6,12 @@
 import { readFile, writeFile } from 'node:fs/promises'
 import { delimiter, dirname, join } from 'node:path'
 import { expect } from 'vitest'
-import { openCluster } from '../../src/cli/shared/cluster/connect.ts'
-import { openDatabase } from '../../src/controllers/operator/connections/open-database.ts'
-import { createPool } from '../../src/controllers/operator/connections/pool.ts'
-import { createCluster } from '../../src/controllers/operator/kubernetes/cluster.ts'
-import { startOperator } from '../../src/controllers/operator/operator.ts'
-import { findUsernameProblem } from '../../src/databases/index.ts'
+import { openCluster } from '../../cli/shared/cluster/connect.ts'
+import { findUsernameProblem } from '../../controllers/databases/index.ts'
+import { openDatabase } from '../../controllers/operator/connections/open-database.ts'
+import { createPool } from '../../controllers/operator/connections/pool.ts'
+import { createCluster } from '../../controllers/operator/kubernetes/cluster.ts'
+import { startOperator } from '../../controllers/operator/operator.ts'
 import { createServerClock } from '../../src/k8s/server-clock.ts'
 import {
   type AccountSetPlace,

@@ -1,7 +1,8 @@
 /** An AccountSet, and each edit of it that deploy/operator/risky-edits.yaml denies. */
-import { CONFIRM_ANNOTATION } from '../../src/core/confirmation.ts'
+
+import { mergePatch } from '../../cli/sandbox/patch.ts'
+import { CONFIRM_ANNOTATION } from '../../controllers/core/confirmation.ts'
 import { ACCOUNT_SET_API_VERSION } from '../../src/k8s/crds/account-set.ts'
-import { mergePatch } from '../../src/sandbox/patch.ts'
 import { setsIn } from '../support/control-plane/account-set-place.ts'
 import type { ControlPlane } from '../support/control-plane/start.ts'
 import { adminOf } from '../support/kube.ts'

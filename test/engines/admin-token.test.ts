@@ -1,8 +1,8 @@
 /** `adminAuth: token` on real servers, with the AccountSet's Secrets and status in memory. */
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest'
-import { openDatabase } from '../../src/controllers/operator/connections/open-database.ts'
-import type { Endpoint } from '../../src/databases/endpoint.ts'
-import { SERVERS } from '../../src/databases/index.ts'
+import type { Endpoint } from '../../controllers/databases/endpoint.ts'
+import { SERVERS } from '../../controllers/databases/index.ts'
+import { openDatabase } from '../../controllers/operator/connections/open-database.ts'
 import { createWorld, RESYNC_MS, secretWith } from '../support/in-memory/operator-world.ts'
 import { codeOf } from '../support/pages/code.ts'
 import { azureToken, rdsToken } from '../support/samples/tokens.ts'

@@ -1,8 +1,8 @@
 /** The server's certificate nears its expiry, expires and is renewed, while the operator keeps its pooled connection. */
 import { readFile, writeFile } from 'node:fs/promises'
 import { afterAll, beforeAll, describe, expect, onTestFinished, test, vi } from 'vitest'
-import { MAX_AGE_MS } from '../../src/controllers/operator/connections/pool-member.ts'
-import type { Endpoint } from '../../src/databases/endpoint.ts'
+import type { Endpoint } from '../../controllers/databases/endpoint.ts'
+import { MAX_AGE_MS } from '../../controllers/operator/connections/pool-member.ts'
 import type { ServerSpec } from '../../src/k8s/crds/account-set.ts'
 import { issueDated } from '../support/databases/dated-certificates.ts'
 import { admits } from '../support/databases/logins.ts'

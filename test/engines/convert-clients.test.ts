@@ -1,5 +1,5 @@
 import { afterAll, beforeAll, beforeEach, describe, expect, test } from 'vitest'
-import type { Converted } from '../../src/platform/conversion/convert-release.ts'
+import type { Converted } from '../../cli/conversion/convert-release.ts'
 import { Cluster } from '../support/in-memory/conversion-cluster.ts'
 import { startClickhouse } from './clickhouse.ts'
 import type { Engine } from './engine.ts'

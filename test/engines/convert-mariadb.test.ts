@@ -1,5 +1,5 @@
 import { afterAll, beforeAll, beforeEach, describe, expect, test } from 'vitest'
-import { createExec } from '../../src/k8s/node-exec.ts'
+import { createExec } from '../../cli/shared/k8s/node-exec.ts'
 import { Cluster, SHOP } from '../support/in-memory/conversion-cluster.ts'
 import { type MariadbRoot, startMariadbRoot } from './mariadb-root.ts'
 

@@ -1,6 +1,6 @@
 /** The tests' own servers are what their names say. Starting them again takes minutes, so this needs `SOAK=1`. */
 import { describe, expect, onTestFinished, test } from 'vitest'
-import type { Endpoint } from '../../src/databases/endpoint.ts'
+import type { Endpoint } from '../../controllers/databases/endpoint.ts'
 import { FIELD_SERVERS } from '../support/databases/field.ts'
 import { startGalera } from '../support/databases/galera.ts'
 import { startMariadb, startMysql } from '../support/databases/mysql.ts'

@@ -1,6 +1,6 @@
 /** How a real PgBouncer treats a user without a valid row. test/control-plane/pgbouncer.test.ts follows the manual. */
 import { expect, onTestFinished, test } from 'vitest'
-import { createPasswordCheck } from '../../src/cli/import/postgresql/password-check.ts'
+import { createPasswordCheck } from '../../cli/import/postgresql/password-check.ts'
 import {
   asAdministrator,
   createLookupUser,

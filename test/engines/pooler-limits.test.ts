@@ -1,9 +1,9 @@
 /** What a pooler in `server.host` must not cost: a second connection, further round trips, or a rotation's next password. */
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest'
-import { withConnection } from '../../src/cli/import/connect.ts'
-import { openPostgresql } from '../../src/cli/import/postgresql/server.ts'
-import { undatedRevocation } from '../../src/controllers/operator/kubernetes/history.ts'
-import { Rejection } from '../../src/databases/errors.ts'
+import { withConnection } from '../../cli/import/connect.ts'
+import { openPostgresql } from '../../cli/import/postgresql/server.ts'
+import { Rejection } from '../../controllers/databases/errors.ts'
+import { undatedRevocation } from '../../controllers/operator/kubernetes/history.ts'
 import { isAlive } from '../support/databases/logins.ts'
 import { startPostgresql } from '../support/databases/postgresql.ts'
 import {

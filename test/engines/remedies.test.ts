@@ -1,4 +1,4 @@
-/** The SQL that the operator prints, on real servers. `test/unit/databases/remedy-list.test.ts` checks that none is missing. */
+/** The SQL that the operator prints, on real servers. `test/unit/controllers/databases/remedy-list.test.ts` checks that none is missing. */
 import { afterAll, beforeAll, describe, onTestFinished, test } from 'vitest'
 import { FIELD_SERVERS } from '../support/databases/field.ts'
 import type { DatabaseServer } from '../support/databases/server.ts'

@@ -1,7 +1,7 @@
 /** Two AccountSets share a connection while its password or its server changes. Kubernetes is in memory. */
 import { describe, expect, onTestFinished, test } from 'vitest'
-import { openSession } from '../../src/cli/rotate-admin/servers/index.ts'
-import { createPool } from '../../src/controllers/operator/connections/pool.ts'
+import { openSession } from '../../cli/rotate-admin/servers/index.ts'
+import { createPool } from '../../controllers/operator/connections/pool.ts'
 import { admits, isAlive } from '../support/databases/logins.ts'
 import { startMariadb, startMysql } from '../support/databases/mysql.ts'
 import { startPostgresql } from '../support/databases/postgresql.ts'

@@ -2,7 +2,7 @@
 import { spawn } from 'node:child_process'
 import { dirname, join } from 'node:path'
 import { expect, onTestFinished, test } from 'vitest'
-import { prepareProgram } from '../../src/kubectl/programs.ts'
+import { prepareProgram } from '../../cli/kubectl/programs.ts'
 import { installMariadb } from '../support/databases/install-mariadb.ts'
 import { installMysql, startMariadb, startMysql } from '../support/databases/mysql.ts'
 import { installPostgresql, startPostgresql } from '../support/databases/postgresql.ts'

@@ -1,8 +1,8 @@
 /** The operator's SQL with real replication, while the replica is unreachable, behind or promoted. */
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest'
-import { resultFor } from '../../src/controllers/operator/reconcile/status.ts'
-import type { Database } from '../../src/databases/database.ts'
-import type { DesiredUser } from '../../src/databases/desired-user.ts'
+import type { Database } from '../../controllers/databases/database.ts'
+import type { DesiredUser } from '../../controllers/databases/desired-user.ts'
+import { resultFor } from '../../controllers/operator/reconcile/status.ts'
 import { isAlive } from '../support/databases/logins.ts'
 import { startMariadb } from '../support/databases/mysql.ts'
 import { startPartition } from '../support/databases/partition.ts'

@@ -60,7 +60,7 @@ describe(`a fleet of ${RELEASES} releases (MINTONCE_FLEET_SEED=${SEED})`, () => 
     )
   })
 
-  // test/unit/platform/conversion/killed.test.ts kills both commands after each write, in every run.
+  // test/unit/cli/conversion/killed.test.ts kills both commands after each write, in every run.
   test.runIf(IS_SOAK)(
     `reaches the same state when both commands are killed at ${KILLS.hook + KILLS.job} random points`,
     {

@@ -279,7 +279,7 @@ describe.each([
     await expect.poll(acme.reasons).toContain('CredentialIssued')
   })
 
-  // test/unit/platform/conversion/killed.test.ts also interrupts the rotation of platform passwords.
+  // test/unit/cli/conversion/killed.test.ts also interrupts the rotation of platform passwords.
   test('11. the next run finishes an interrupted conversion hook or job', async () => {
     const secrets = `/api/v1/namespaces/${acme.namespace}/secrets`
     const names = ['postgres-a', 'postgres-b']

@@ -1,7 +1,7 @@
 /** Runs the checks of `mintonce doctor` in this process, and records what it asked and said. */
-import { examine } from '../../src/cli/doctor/doctor.ts'
-import type { ReportedFinding } from '../../src/cli/doctor/finding.ts'
-import { openKubeconfig } from '../../src/k8s/node-kubeconfig.ts'
+import { examine } from '../../cli/doctor/doctor.ts'
+import type { ReportedFinding } from '../../cli/doctor/finding.ts'
+import { openKubeconfig } from '../../cli/shared/k8s/node-kubeconfig.ts'
 
 export function startDoctor() {
   const { KUBECONFIG: path = '' } = process.env

@@ -22,7 +22,7 @@ import {
   serveCommand,
 } from '../support/processes/cli.ts'
 import { ROOT } from '../support/root.ts'
-import { BUILD_FILES } from '../support/tools/build-files.ts'
+import { BUILD_FILES, SOURCE_FOLDERS } from '../support/tools/build-files.ts'
 
 const CREDENTIAL = '/apis/core.cozystack.io/v1alpha1/namespaces/tenant-acme/credentials/postgres-orders.web'
 const PASSWORD = /^[A-Za-z0-9]{32}$/
@@ -86,7 +86,8 @@ beforeAll(async () => {
   for (const name of [...BUILD_FILES, 'LICENSE', 'README.md', EXAMPLE]) {
     await cp(join(ROOT, name), file(`clone/${name}`))
   }
-  for (const name of ['src', 'dev', 'node_modules']) await symlink(join(ROOT, name), file(`clone/${name}`))
+  for (const name of [...SOURCE_FOLDERS, 'dev', 'node_modules'])
+    await symlink(join(ROOT, name), file(`clone/${name}`))
   await cp(join(ROOT, 'deploy/base/rbac'), file('clone/deploy/base/rbac'), { recursive: true })
   const packed = codeOf('#typescript-package')
   expect(packed).toBe('npm ci && npm pack\n')
@@ -157,7 +158,7 @@ describe('installed globally, on a path with spaces,', () => {
 })
 
 test('installed from a git URL, it builds itself and runs the demo', { timeout: 300_000 }, async () => {
-  for (const name of [...BUILD_FILES, '.gitignore', 'src', 'dev', 'deploy/base/rbac']) {
+  for (const name of [...BUILD_FILES, '.gitignore', ...SOURCE_FOLDERS, 'dev', 'deploy/base/rbac']) {
     await cp(join(ROOT, name), file(`repository/${name}`), { recursive: true })
   }
   // npm would download the build tools. This copy borrows those of the checkout.

@@ -31,11 +31,11 @@ async function preload(script: string): Promise<string> {
 /** The message has a line that looks like a frame. */
 const ERROR = `Object.assign(new TypeError('hunter2\\n    at hunter2 (file:///a.js:1:1)'), { body: 'hunter2' })`
 
-/** The line of source that the first frame in `src` names. */
+/** The line of source that the first of our own frames names. */
 async function blamedLine(output: string): Promise<string | undefined> {
   const { error, at } = JSON.parse(/^.*"event":"crashed".*$/m.exec(output)?.[0] ?? output)
   expect(error).toBe('TypeError')
-  const [, file = '', line] = /(src\/[\w/-]+\.ts):(\d+):\d+/.exec(at.join('\n')) ?? []
+  const [, file = '', line] = /((?:src|controllers|cli)\/[\w/-]+\.ts):(\d+):\d+/.exec(at.join('\n')) ?? []
   return (await readFile(join(ROOT, file), 'utf8')).split('\n')[Number(line) - 1]
 }
 

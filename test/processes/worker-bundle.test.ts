@@ -23,7 +23,7 @@ async function bundled(name: BundleName, file: string): Promise<Bundle> {
   const imports = Object.values(inputs).flatMap((input) => input.imports)
   return {
     inputs: [...Object.keys(inputs), ...Object.values(outputs).flatMap((each) => each.entryPoint ?? [])],
-    atStart: reachable(inputs, `src/${file.replace('.js', '.ts')}`),
+    atStart: reachable(inputs, `${name === 'cli' ? 'cli' : 'src'}/${file.replace('.js', '.ts')}`),
     externals: imports.filter(({ external }) => external).map(({ kind, path }) => `${kind} ${path}`),
     text: await readFile(join(folder, file), 'utf8'),
   }
@@ -65,13 +65,13 @@ test.each(['worker', 'node'] as const)(
   async (name) => {
     const { inputs } = await bundled(name, `${name}.js`)
     expect(inputs).toContain('src/app.ts')
-    expect(inputs.filter((path) => /^(src\/(sandbox|cli)|dev|examples)\/|miniflare/.test(path))).toEqual([])
+    expect(inputs.filter((path) => /^(controllers|cli|dev|examples)\/|miniflare/.test(path))).toEqual([])
   },
 )
 
 test('the command line contains no development tools', async () => {
   const { inputs } = await bundled('cli', 'cli.js')
-  expect(inputs).toContain('src/cli/local-server/dev.ts')
+  expect(inputs).toContain('cli/local-server/dev.ts')
   expect(inputs.filter((path) => /^dev\/|miniflare|wrangler|esbuild/.test(path))).toEqual([])
 })
 

@@ -44,7 +44,7 @@ test("workerd, the server and mintonce expire follow the API server's clock", as
   await mintAndPass()
   const settings = { ...PATIENT, MINTONCE_KUBE_URL: proxy.url, MINTONCE_KUBE_TOKEN_FILE: tokenFile }
   const variables = Object.entries(settings).map((pair) => pair.join('='))
-  expect(await command('env', [...variables, process.execPath, 'src/cli.ts', 'expire'])).toMatchObject({
+  expect(await command('env', [...variables, process.execPath, 'cli/cli.ts', 'expire'])).toMatchObject({
     code: 0,
     stdout: '{"expired":1,"failures":0}\n',
   })

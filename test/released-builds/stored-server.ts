@@ -1,7 +1,7 @@
 /** A real server that holds the users of a stored format, and logs what the operator's login does to them. */
 import { readFile } from 'node:fs/promises'
 import { isDeepStrictEqual } from 'node:util'
-import { readMarker } from '../../src/databases/ownership-marker.ts'
+import { readMarker } from '../../controllers/databases/ownership-marker.ts'
 import type { Client, DatabaseServer } from '../support/databases/server.ts'
 import type { Anything } from '../support/kube.ts'
 import type { StoredSets } from '../support/samples/stored-account-sets.ts'

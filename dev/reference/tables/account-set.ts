@@ -1,5 +1,5 @@
 /** The reasons of an AccountSet's condition Ready. */
-import type { Problem } from '../../../src/controllers/operator/reconcile/status.ts'
+import type { Problem } from '../../../controllers/operator/reconcile/status.ts'
 
 type Reason = 'Applied' | 'UserPending' | 'UserFailed' | 'AddressPending' | Problem['reason']
 

@@ -1,4 +1,4 @@
-/** The failure codes of the API. test/unit/client/failure-codes.test.ts compares them with the server's and the client's. */
+/** The failure codes of the API. test/unit/src/client/failure-codes.test.ts compares them with the server's and the client's. */
 
 export const FAILURE_CODES = {
   unknown: {

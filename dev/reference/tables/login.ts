@@ -1,7 +1,7 @@
 /** A Login's conditions, and their reasons. */
 
-import type { Obstacle } from '../../../src/controllers/logins/obstacles/obstacle.ts'
-import type { State } from '../../../src/controllers/logins/status.ts'
+import type { Obstacle } from '../../../controllers/logins/obstacles/obstacle.ts'
+import type { State } from '../../../controllers/logins/status.ts'
 import type { LoginCondition } from '../../../src/k8s/crds/login.ts'
 
 type Advice = readonly [meaning: string, whatToDo: string]

@@ -1,6 +1,6 @@
 /** The deliveries that would lock out a pod, a copy of the Secret or the operator, and what the Login does instead. */
 import { afterAll, beforeAll, expect, type TestContext, test, vi } from 'vitest'
-import { LOGIN_LABEL } from '../../../src/controllers/logins/secret/secret.ts'
+import { LOGIN_LABEL } from '../../../controllers/logins/secret/secret.ts'
 import { type Anything, decode } from '../../support/kube.ts'
 import { NO_LOGIN, SOON } from '../import-shop.ts'
 import { type Application, deployApplication, type Edit } from './application.ts'

@@ -1,6 +1,6 @@
 /** What a team keeps in Git for one application. `id` names its namespace, its database and the role that owns it. */
 
-import type { Endpoint } from '../../../src/databases/endpoint.ts'
+import type { Endpoint } from '../../../controllers/databases/endpoint.ts'
 import { ACCOUNT_SET_API_VERSION } from '../../../src/k8s/crds/account-set.ts'
 import type { Anything } from '../../support/kube.ts'
 import { FINALIZER, IMAGE } from './kubelet.ts'

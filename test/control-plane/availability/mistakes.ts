@@ -1,5 +1,5 @@
 /** One mistake in each row, and what the team sees afterwards. docs/databases/changing-an-accountset.md lists those with an outage. */
-import { CONFIRM_ANNOTATION } from '../../../src/core/confirmation.ts'
+import { CONFIRM_ANNOTATION } from '../../../controllers/core/confirmation.ts'
 import { freePorts } from '../../support/processes/ports.ts'
 import type { Application, Edit } from './application.ts'
 import type { Engine } from './site.ts'

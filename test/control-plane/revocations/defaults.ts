@@ -1,7 +1,7 @@
 /** The cases that the table of ways and blockers cannot express: other callers, other accounts, and minting. */
 import { join } from 'node:path'
 import { test } from 'vitest'
-import { DIRECT_GROUP } from '../../../src/kubectl/server/options.ts'
+import { DIRECT_GROUP } from '../../../cli/kubectl/server/options.ts'
 import { GROUP } from '../../support/control-plane/aggregated.ts'
 import { confirmation } from '../../support/control-plane/confirmation.ts'
 import { ENDED, readVerdict } from '../../support/control-plane/verdicts.ts'

@@ -1,9 +1,9 @@
 /** An AccountSet with `access` or `createDatabase`, for a database that no other test uses. */
 import { expect } from 'vitest'
-import type { Pool } from '../../../src/controllers/operator/connections/pool.ts'
-import type { Database, ReconcileOptions } from '../../../src/databases/database.ts'
-import type { Endpoint } from '../../../src/databases/endpoint.ts'
-import type { Converged } from '../../../src/databases/results.ts'
+import type { Database, ReconcileOptions } from '../../../controllers/databases/database.ts'
+import type { Endpoint } from '../../../controllers/databases/endpoint.ts'
+import type { Converged } from '../../../controllers/databases/results.ts'
+import type { Pool } from '../../../controllers/operator/connections/pool.ts'
 import { type Client, type Login, newPassword } from '../../support/databases/server.ts'
 import { eventually } from '../../support/eventually.ts'
 import { codeOf } from '../../support/pages/code.ts'

@@ -1,7 +1,7 @@
 /** The roles behind `access` on PostgreSQL, in databases that the operator has not created. */
 import { expect, test } from 'vitest'
-import { RECHECK_INTERVAL_MS } from '../../../src/controllers/operator/converge/preparation.ts'
-import type { Endpoint } from '../../../src/databases/endpoint.ts'
+import type { Endpoint } from '../../../controllers/databases/endpoint.ts'
+import { RECHECK_INTERVAL_MS } from '../../../controllers/operator/converge/preparation.ts'
 import { isAlive } from '../../support/databases/logins.ts'
 import { eventually } from '../../support/eventually.ts'
 import { codeOf } from '../../support/pages/code.ts'

@@ -1,7 +1,7 @@
 /** What `access` and `createDatabase` do on every kind of server. */
 import { describe, expect, test } from 'vitest'
-import { RECHECK_INTERVAL_MS } from '../../../src/controllers/operator/converge/preparation.ts'
-import type { Endpoint } from '../../../src/databases/endpoint.ts'
+import type { Endpoint } from '../../../controllers/databases/endpoint.ts'
+import { RECHECK_INTERVAL_MS } from '../../../controllers/operator/converge/preparation.ts'
 import { admits, isAlive } from '../../support/databases/logins.ts'
 import { newPassword } from '../../support/databases/server.ts'
 import { eventually } from '../../support/eventually.ts'

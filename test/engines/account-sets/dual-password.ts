@@ -1,8 +1,8 @@
 /** One user with two passwords, on MySQL and MariaDB. */
 import { describe, expect, onTestFinished, test } from 'vitest'
-import { resultFor } from '../../../src/controllers/operator/reconcile/status.ts'
-import type { Database } from '../../../src/databases/database.ts'
-import type { DesiredUser, DualAccount } from '../../../src/databases/desired-user.ts'
+import type { Database } from '../../../controllers/databases/database.ts'
+import type { DesiredUser, DualAccount } from '../../../controllers/databases/desired-user.ts'
+import { resultFor } from '../../../controllers/operator/reconcile/status.ts'
 import { isAlive } from '../../support/databases/logins.ts'
 import { type Client, newPassword } from '../../support/databases/server.ts'
 import { eventually } from '../../support/eventually.ts'

@@ -1,7 +1,7 @@
 /** PostgreSQL databases whose objects were there first: `owners`, the grants in batches, and the roles' settings. */
 
 import { expect, test } from 'vitest'
-import type { Endpoint } from '../../../src/databases/endpoint.ts'
+import type { Endpoint } from '../../../controllers/databases/endpoint.ts'
 import { newPassword } from '../../support/databases/server.ts'
 import { addLevels, allowedOf, createShop, may, type Shop, startListener, superuserOf } from './access-kit.ts'
 import { actsAs, existingShop, versionOf } from './access-postgresql.ts'

@@ -1,7 +1,7 @@
 /** The limits that a server or a proxy puts on the admin user. The pool closes a connection of its own only for a `ConnectionLimit`. */
 import { expect, onTestFinished, test } from 'vitest'
-import { ConnectionLimit, NoFreeConnection } from '../../../src/databases/errors.ts'
-import { SERVERS } from '../../../src/databases/index.ts'
+import { ConnectionLimit, NoFreeConnection } from '../../../controllers/databases/errors.ts'
+import { SERVERS } from '../../../controllers/databases/index.ts'
 import { newPassword } from '../../support/databases/server.ts'
 import { eventually } from '../../support/eventually.ts'
 import { type Kit, OWNER } from './kit.ts'

@@ -1,6 +1,6 @@
 /** Nothing that has gone wrong keeps a revoked user unlocked. */
 import { expect, test } from 'vitest'
-import { ABANDONED_SECONDS } from '../../../src/controllers/operator/converge/mutex.ts'
+import { ABANDONED_SECONDS } from '../../../controllers/operator/converge/mutex.ts'
 import { isAlive } from '../../support/databases/logins.ts'
 import { eventually } from '../../support/eventually.ts'
 import { type Kit, OWNER, poolWith } from './kit.ts'

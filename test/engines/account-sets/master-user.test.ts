@@ -2,7 +2,7 @@
 import { readFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest'
-import { writeHandover } from '../../../src/cli/import/postgresql/handover.ts'
+import { writeHandover } from '../../../cli/import/postgresql/handover.ts'
 import { type PostgresqlServer, startPostgresql } from '../../support/databases/postgresql.ts'
 import { scriptsIn } from '../../support/databases/printed-scripts.ts'
 import { imitateRdsForPostgresql } from '../../support/databases/rds.ts'

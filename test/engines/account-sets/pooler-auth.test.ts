@@ -1,6 +1,6 @@
 /** The schema behind `spec.server.poolerAuth`. test/control-plane/pgbouncer.test.ts adds a real PgBouncer. */
 import { afterAll, beforeAll, beforeEach, describe, expect, test } from 'vitest'
-import type { Endpoint } from '../../../src/databases/endpoint.ts'
+import type { Endpoint } from '../../../controllers/databases/endpoint.ts'
 import type { AccountSpec } from '../../../src/k8s/crds/account-set.ts'
 import { isAlive } from '../../support/databases/logins.ts'
 import { asAdministrator, createLookupUser } from '../../support/databases/pgbouncer.ts'

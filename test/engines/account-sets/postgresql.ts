@@ -1,7 +1,7 @@
 /** What only PostgreSQL has. */
 import { expect, onTestFinished, test } from 'vitest'
+import { openClient } from '../../../controllers/databases/postgresql/client.ts'
 import { toTimestamp } from '../../../src/core/text.ts'
-import { openClient } from '../../../src/databases/postgresql/client.ts'
 import { isAlive } from '../../support/databases/logins.ts'
 import type { Client } from '../../support/databases/server.ts'
 import { eventually } from '../../support/eventually.ts'

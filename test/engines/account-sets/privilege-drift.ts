@@ -1,8 +1,8 @@
 /** Changes of privileges and settings on PostgreSQL that the operator must respect or report. */
 import { writeFile } from 'node:fs/promises'
 import { expect, onTestFinished, test } from 'vitest'
+import type { Repair } from '../../../controllers/databases/database.ts'
 import { visible } from '../../../src/core/text.ts'
-import type { Repair } from '../../../src/databases/database.ts'
 import { addLevels, allowedOf, createShop, may, type Shop, superuserOf } from './access-kit.ts'
 import { existingShop, versionOf } from './access-postgresql.ts'
 import type { Kit } from './kit.ts'

@@ -1,9 +1,9 @@
 /** What an AccountSet may take from an earlier scan, and what it must read again. */
 import { describe, expect, onTestFinished, test, vi } from 'vitest'
-import { createPool } from '../../../src/controllers/operator/connections/pool.ts'
-import type { Database } from '../../../src/databases/database.ts'
-import { SERVERS } from '../../../src/databases/index.ts'
-import type { Scans } from '../../../src/databases/scans.ts'
+import type { Database } from '../../../controllers/databases/database.ts'
+import { SERVERS } from '../../../controllers/databases/index.ts'
+import type { Scans } from '../../../controllers/databases/scans.ts'
+import { createPool } from '../../../controllers/operator/connections/pool.ts'
 import { newPassword } from '../../support/databases/server.ts'
 import { type Kit, OWNER } from './kit.ts'
 

@@ -1,9 +1,9 @@
 /** Which cluster holds the users. test/control-plane/second-cluster.test.ts follows the manual with two real API servers. */
 import { describe, expect, test } from 'vitest'
-import { openSession } from '../../../src/cli/rotate-admin/servers/index.ts'
+import { openSession } from '../../../cli/rotate-admin/servers/index.ts'
+import type { Connection } from '../../../controllers/databases/connection.ts'
+import type { Database } from '../../../controllers/databases/database.ts'
 import { toTimestamp } from '../../../src/core/text.ts'
-import type { Connection } from '../../../src/databases/connection.ts'
-import type { Database } from '../../../src/databases/database.ts'
 import { TAKE_OVER } from '../../../src/k8s/crds/account-set.ts'
 import { admits, isAlive } from '../../support/databases/logins.ts'
 import { newPassword } from '../../support/databases/server.ts'

@@ -3,10 +3,10 @@
  * them. ../behind-pooler.test.ts has a real PgBouncer.
  */
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest'
-import { asAdmin as inspect } from '../../../src/cli/import/postgresql/connection.ts'
-import { type AdminUser, READ_ADMIN_USER } from '../../../src/databases/postgresql/admin-user.ts'
-import { literal, openClient } from '../../../src/databases/postgresql/client.ts'
-import { overrideOwnerSettings } from '../../../src/databases/postgresql/owner-settings.ts'
+import { asAdmin as inspect } from '../../../cli/import/postgresql/connection.ts'
+import { type AdminUser, READ_ADMIN_USER } from '../../../controllers/databases/postgresql/admin-user.ts'
+import { literal, openClient } from '../../../controllers/databases/postgresql/client.ts'
+import { overrideOwnerSettings } from '../../../controllers/databases/postgresql/owner-settings.ts'
 import { IS_USUAL_RUN } from '../../sizes.ts'
 import { isAlive } from '../../support/databases/logins.ts'
 import { LOOK_ALIKES } from '../../support/databases/look-alikes.ts'

@@ -1,6 +1,6 @@
 /** Settings that need a server of their own. */
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest'
-import type { Endpoint } from '../../../src/databases/endpoint.ts'
+import type { Endpoint } from '../../../controllers/databases/endpoint.ts'
 import { startGalera } from '../../support/databases/galera.ts'
 import { isAlive } from '../../support/databases/logins.ts'
 import { startMariadb, startMysql } from '../../support/databases/mysql.ts'

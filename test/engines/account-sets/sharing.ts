@@ -1,9 +1,9 @@
 /** AccountSets that share a connection, on every kind of server. */
 import { expect, onTestFinished, test } from 'vitest'
-import { createPool } from '../../../src/controllers/operator/connections/pool.ts'
+import { NoFreeConnection } from '../../../controllers/databases/errors.ts'
+import { SERVERS } from '../../../controllers/databases/index.ts'
+import { createPool } from '../../../controllers/operator/connections/pool.ts'
 import { sleep } from '../../../src/core/time-limit.ts'
-import { NoFreeConnection } from '../../../src/databases/errors.ts'
-import { SERVERS } from '../../../src/databases/index.ts'
 import { isAlive } from '../../support/databases/logins.ts'
 import { type Client, newPassword } from '../../support/databases/server.ts'
 import { eventually } from '../../support/eventually.ts'

@@ -1,7 +1,7 @@
 /** A team's people on a real server. These tests run the operator's whole pass, with Kubernetes in memory. */
 import { rename, writeFile } from 'node:fs/promises'
 import { describe, expect, onTestFinished, test } from 'vitest'
-import type { Database } from '../../../src/databases/database.ts'
+import type { Database } from '../../../controllers/databases/database.ts'
 import type { TeamSpec } from '../../../src/k8s/crds/account-set.ts'
 import { admits, isAlive } from '../../support/databases/logins.ts'
 import { newPassword } from '../../support/databases/server.ts'

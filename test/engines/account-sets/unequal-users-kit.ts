@@ -1,8 +1,8 @@
 /** An entry with two users, in a database that no other test uses. The operator has the least-privilege admin user. */
 
 import { expect } from 'vitest'
+import type { Endpoint } from '../../../controllers/databases/endpoint.ts'
 import { visible } from '../../../src/core/text.ts'
-import type { Endpoint } from '../../../src/databases/endpoint.ts'
 import { createShop, may } from './access-kit.ts'
 import type { Account, Kit } from './kit.ts'
 

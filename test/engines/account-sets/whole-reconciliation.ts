@@ -1,7 +1,7 @@
 /** An AccountSet on a real server, with the operator's whole reconciliation and with Kubernetes in memory. */
 import { expect } from 'vitest'
-import type { Database } from '../../../src/databases/database.ts'
-import type { Endpoint } from '../../../src/databases/endpoint.ts'
+import type { Database } from '../../../controllers/databases/database.ts'
+import type { Endpoint } from '../../../controllers/databases/endpoint.ts'
 import type { AccountSetStatus, AccountSpec } from '../../../src/k8s/crds/account-set.ts'
 import { admits } from '../../support/databases/logins.ts'
 import { newPassword } from '../../support/databases/server.ts'

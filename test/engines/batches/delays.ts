@@ -1,7 +1,7 @@
 /** Revocations of many users on a server that answers slowly, because of its disk or of another transaction. */
 import { expect, onTestFinished, test } from 'vitest'
-import type { Database, ReconcileOptions } from '../../../src/databases/database.ts'
-import { QUERY_MS } from '../../../src/databases/driver.ts'
+import type { Database, ReconcileOptions } from '../../../controllers/databases/database.ts'
+import { QUERY_MS } from '../../../controllers/databases/driver.ts'
 import { isAlive } from '../../support/databases/logins.ts'
 import type { SlowDisk } from '../../support/databases/slow-disk.ts'
 import { type RoundTrip, startStatementProxy } from '../../support/databases/statement-proxy.ts'

@@ -1,8 +1,8 @@
 /** What can go wrong for one user while its password is revoked together with those of others. */
 import { onTestFinished } from 'vitest'
+import type { Endpoint } from '../../../controllers/databases/endpoint.ts'
+import type { UserResult } from '../../../controllers/databases/results.ts'
 import { fingerprint } from '../../../src/core/text.ts'
-import type { Endpoint } from '../../../src/databases/endpoint.ts'
-import type { UserResult } from '../../../src/databases/results.ts'
 import type { Client } from '../../support/databases/server.ts'
 import type { ProxyHooks } from '../../support/databases/statement-proxy.ts'
 import { superuserOf } from '../account-sets/access-kit.ts'

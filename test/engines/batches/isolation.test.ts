@@ -1,8 +1,8 @@
 /** One sweep changes several users together. A failure of one of them must neither fail nor delay the others. */
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest'
+import type { Database } from '../../../controllers/databases/database.ts'
+import type { UserResult } from '../../../controllers/databases/results.ts'
 import { fingerprint } from '../../../src/core/text.ts'
-import type { Database } from '../../../src/databases/database.ts'
-import type { UserResult } from '../../../src/databases/results.ts'
 import { SERVERS, startSmallPooler } from '../../support/databases/large-servers.ts'
 import { isAlive } from '../../support/databases/logins.ts'
 import type { Client, DatabaseServer, Replica } from '../../support/databases/server.ts'

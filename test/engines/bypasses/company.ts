@@ -1,7 +1,7 @@
 /** The setup of the quick start: the operator has created the database, an application has `owner`, and a team has `read`. */
 import { expect } from 'vitest'
-import { RECHECK_INTERVAL_MS } from '../../../src/controllers/operator/converge/preparation.ts'
-import type { Endpoint } from '../../../src/databases/endpoint.ts'
+import type { Endpoint } from '../../../controllers/databases/endpoint.ts'
+import { RECHECK_INTERVAL_MS } from '../../../controllers/operator/converge/preparation.ts'
 import { newPassword } from '../../support/databases/server.ts'
 import { RESYNC_MS } from '../../support/in-memory/operator-world.ts'
 import { createTeamWorld } from '../../support/in-memory/team-world.ts'

@@ -1,16 +1,16 @@
 /** The demo must fail when the server does not behave as it claims, regardless of what the API reports. */
 import { expect, onTestFinished, test } from 'vitest'
+import { databaseStory } from '../../../cli/demo/database-story.ts'
+import { tell } from '../../../cli/demo/story.ts'
+import { openDatabaseSandbox } from '../../../cli/local-server/database/database-sandbox.ts'
+import { findInstallations } from '../../../cli/local-server/database/installations.ts'
+import { startPostgresql } from '../../../cli/local-server/database/postgresql.ts'
+import { runQuery } from '../../../cli/local-server/database/query.ts'
+import { servicesFor } from '../../../cli/shared/command-services.ts'
 import { createApp } from '../../../src/app.ts'
-import { databaseStory } from '../../../src/cli/demo/database-story.ts'
-import { tell } from '../../../src/cli/demo/story.ts'
-import { openDatabaseSandbox } from '../../../src/cli/local-server/database/database-sandbox.ts'
-import { findInstallations } from '../../../src/cli/local-server/database/installations.ts'
-import { startPostgresql } from '../../../src/cli/local-server/database/postgresql.ts'
-import { runQuery } from '../../../src/cli/local-server/database/query.ts'
 import { readConfig } from '../../../src/config/config.ts'
 import type { Fetch } from '../../../src/core/deps.ts'
 import { sendOver } from '../../../src/k8s/send.ts'
-import { servicesFor } from '../../../src/node/command-services.ts'
 import { pathWithPostgresql } from '../../support/databases/for-demo.ts'
 
 const ROLES = new URL('../../../deploy/base/rbac/', import.meta.url)

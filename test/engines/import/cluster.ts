@@ -2,10 +2,11 @@
  * A cluster in memory for following an import to its end. The operator's work on the database, the rendering of a
  * Login's Secret and kubectl's patches are real. The controllers' loops and the rollouts are imitated.
  */
+
+import type { DesiredUser } from '../../../controllers/databases/desired-user.ts'
+import type { Endpoint } from '../../../controllers/databases/endpoint.ts'
+import { render } from '../../../controllers/logins/secret/secret.ts'
 import type { Client } from '../../../src/client/client.ts'
-import { render } from '../../../src/controllers/logins/secret/secret.ts'
-import type { DesiredUser } from '../../../src/databases/desired-user.ts'
-import type { Endpoint } from '../../../src/databases/endpoint.ts'
 import { listCredentials } from '../../../src/k8s/crds/account-set.ts'
 import { newPassword } from '../../support/databases/server.ts'
 import { eventually } from '../../support/eventually.ts'

@@ -1,6 +1,6 @@
 /** What the tests of this folder share: a run of `import` against a real server, and the operator for its AccountSet. */
 import { expect } from 'vitest'
-import { serversThrough } from '../../../src/cli/import/open-server.ts'
+import { serversThrough } from '../../../cli/import/open-server.ts'
 import { type AccountSet, type AccountSpec, listCredentials } from '../../../src/k8s/crds/account-set.ts'
 import { parseManifests } from '../../../src/k8s/node-yaml.ts'
 import type { DatabaseServer, Login } from '../../support/databases/server.ts'

@@ -1,4 +1,4 @@
-/** What a container would get from the kubelet. It shares no code with `src/cli/import`, so tests can judge that code by it. */
+/** What a container would get from the kubelet. It shares no code with `cli/import`, so tests can judge that code by it. */
 import { type Anything, decode } from '../../support/kube.ts'
 import { type Cluster, templateOf } from './cluster.ts'
 

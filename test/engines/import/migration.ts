@@ -2,7 +2,7 @@
 import { readFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { expect } from 'vitest'
-import { serversThrough } from '../../../src/cli/import/open-server.ts'
+import { serversThrough } from '../../../cli/import/open-server.ts'
 import { parseManifests } from '../../../src/k8s/node-yaml.ts'
 import { type Login, runOnce } from '../../support/databases/server.ts'
 import { importFrom, runInProcess } from '../../support/in-memory/import-world.ts'

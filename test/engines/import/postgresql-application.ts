@@ -1,4 +1,4 @@
-/** An application on PostgreSQL: it logs in and runs its queries. It shares no code with `src/cli/import`. */
+/** An application on PostgreSQL: it logs in and runs its queries. It shares no code with `cli/import`. */
 import type { Client, DatabaseServer, Login } from '../../support/databases/server.ts'
 import { eventually } from '../../support/eventually.ts'
 

@@ -1,6 +1,6 @@
 /** Layouts in which a new user would not be the same as the old one. Each must migrate correctly, or stop with the cause. */
 import { describe, expect, test } from 'vitest'
-import { QUERY_CANCELLATION } from '../../../src/cli/import/output/explanations.ts'
+import { QUERY_CANCELLATION } from '../../../cli/import/output/explanations.ts'
 import { IS_USUAL_RUN } from '../../sizes.ts'
 import { type Client, type Login, newPassword } from '../../support/databases/server.ts'
 import { deployment, toEnv } from '../../support/in-memory/import-world.ts'

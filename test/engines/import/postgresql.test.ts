@@ -1,7 +1,7 @@
 /** The unusual cases of `import` and its handover.sql, on real servers. test/control-plane/import.test.ts follows all the steps for each usual layout. */
 import { readFile, writeFile } from 'node:fs/promises'
 import { describe, expect, test } from 'vitest'
-import { identifier } from '../../../src/databases/postgresql/client.ts'
+import { identifier } from '../../../controllers/databases/postgresql/client.ts'
 import { newPassword } from '../../support/databases/server.ts'
 import { keepRunning, MIGRATIONS, QUERIES, SHOP } from '../../support/databases/shop.ts'
 import { eventually } from '../../support/eventually.ts'

@@ -1,6 +1,6 @@
 /**
  * The guarantee of `import`, on random layouts: an application keeps working with the same data and privileges, whether the
- * steps finish or stop. The test judges that by the application's own queries, and uses nothing from `src/cli/import` for it.
+ * steps finish or stop. The test judges that by the application's own queries, and uses nothing from `cli/import` for it.
  */
 import { describe, expect, onTestFinished, test } from 'vitest'
 import { IS_USUAL_RUN } from '../../sizes.ts'

@@ -15,7 +15,7 @@ import { type Account, createKit, type Kit } from '../account-sets/kit.ts'
 import { startProxy } from '../account-sets/proxy.ts'
 import { asMaster, started } from './project.ts'
 
-vi.mock('../../../src/databases/mysql/client.ts', async (original) =>
+vi.mock('../../../controllers/databases/mysql/client.ts', async (original) =>
   (await import('../../support/databases/aurora.ts')).withAuroraInstances(await original()),
 )
 

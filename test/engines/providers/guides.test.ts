@@ -26,7 +26,7 @@ import { imitateSupabase } from '../../support/databases/supabase.ts'
 import { codeOf, fencesOf } from '../../support/pages/code.ts'
 import { asMaster, createProject, started } from './project.ts'
 
-vi.mock('../../../src/databases/mysql/client.ts', async (original) =>
+vi.mock('../../../controllers/databases/mysql/client.ts', async (original) =>
   (await import('../../support/databases/aurora.ts')).withAuroraInstances(await original()),
 )
 

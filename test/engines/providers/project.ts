@@ -1,6 +1,6 @@
 /** A user's AccountSet on a managed service, with the operator's whole reconciliation and with Kubernetes in memory. */
 import { expect, onTestFinished } from 'vitest'
-import type { Endpoint } from '../../../src/databases/endpoint.ts'
+import type { Endpoint } from '../../../controllers/databases/endpoint.ts'
 import { admits, isAlive } from '../../support/databases/logins.ts'
 import type { PostgresqlServer } from '../../support/databases/postgresql.ts'
 import { scriptsIn } from '../../support/databases/printed-scripts.ts'

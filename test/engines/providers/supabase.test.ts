@@ -1,6 +1,6 @@
 /** The objects of Supabase's services, which share the application's database. */
 import { describe, expect, test } from 'vitest'
-import { writeHandover } from '../../../src/cli/import/postgresql/handover.ts'
+import { writeHandover } from '../../../cli/import/postgresql/handover.ts'
 import { isAlive } from '../../support/databases/logins.ts'
 import { startPostgresql } from '../../support/databases/postgresql.ts'
 import type { DatabaseServer, Login } from '../../support/databases/server.ts'

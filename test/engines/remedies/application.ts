@@ -1,8 +1,8 @@
 /** An application with an entry of two users for each access level, in a database and with an admin user of its own. */
 import { expect } from 'vitest'
-import type { Pool } from '../../../src/controllers/operator/connections/pool.ts'
+import type { Endpoint } from '../../../controllers/databases/endpoint.ts'
+import type { Pool } from '../../../controllers/operator/connections/pool.ts'
 import { visible } from '../../../src/core/text.ts'
-import type { Endpoint } from '../../../src/databases/endpoint.ts'
 import type { Access } from '../../../src/k8s/crds/account-set.ts'
 import { type Client, type Login, newPassword } from '../../support/databases/server.ts'
 import { eventually } from '../../support/eventually.ts'

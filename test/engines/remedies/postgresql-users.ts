@@ -1,8 +1,8 @@
 /** The SQL for the settings, attributes and objects of users on PostgreSQL. */
 import { expect } from 'vitest'
-import { idOf } from '../../../src/controllers/operator/converge/settings.ts'
-import { CONFIRM_ADVICE } from '../../../src/core/confirmation.ts'
-import { readMarker, writeMarker } from '../../../src/databases/ownership-marker.ts'
+import { CONFIRM_ADVICE } from '../../../controllers/core/confirmation.ts'
+import { readMarker, writeMarker } from '../../../controllers/databases/ownership-marker.ts'
+import { idOf } from '../../../controllers/operator/converge/settings.ts'
 import { OWNER } from '../account-sets/kit.ts'
 import type { Application, Entry } from './application.ts'
 import { type Remedy, runRemedy } from './remedy.ts'

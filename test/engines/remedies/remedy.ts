@@ -1,6 +1,6 @@
 /** Causes a warning or an error, runs its SQL as printed, and checks that the fix lasts. */
 import { expect } from 'vitest'
-import type { Endpoint } from '../../../src/databases/endpoint.ts'
+import type { Endpoint } from '../../../controllers/databases/endpoint.ts'
 import { scriptsIn } from '../../support/databases/printed-scripts.ts'
 import { versionOf } from '../account-sets/access-postgresql.ts'
 import type { Kit } from '../account-sets/kit.ts'

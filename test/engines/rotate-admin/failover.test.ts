@@ -1,8 +1,8 @@
 /** A replica that has not received the last `mintonce rotate-admin` is promoted. */
 import { expect, onTestFinished, test } from 'vitest'
-import { indexInput } from '../../../src/cli/check/input.ts'
-import { checkAccountSets } from '../../../src/cli/doctor/account-sets.ts'
-import { arrange, formatTable } from '../../../src/cli/doctor/finding.ts'
+import { indexInput } from '../../../cli/check/input.ts'
+import { checkAccountSets } from '../../../cli/doctor/account-sets.ts'
+import { arrange, formatTable } from '../../../cli/doctor/finding.ts'
 import type { AccountSet } from '../../../src/k8s/crds/account-set.ts'
 import { MAIN_SERVERS } from '../../support/databases/field.ts'
 import type { DatabaseServer, Replica } from '../../support/databases/server.ts'

@@ -1,6 +1,6 @@
 /** An AccountSet on a real server, with a running operator and with Kubernetes in memory. */
 import { expect } from 'vitest'
-import { openSession } from '../../../src/cli/rotate-admin/servers/index.ts'
+import { openSession } from '../../../cli/rotate-admin/servers/index.ts'
 import { admits, isAlive } from '../../support/databases/logins.ts'
 import { newPassword } from '../../support/databases/server.ts'
 import { eventually } from '../../support/eventually.ts'

@@ -84,7 +84,7 @@ test('a crash in the image names source files', async () => {
     await import('/app/dist/cli.js')`
   const node = `-n mintonce exec deployment/mintonce-apiserver -- node`
   await expect(kubectl(`${node} --input-type=module -e`, script, 'mintonce', 'sweep')).rejects.toThrow(
-    /"event":"crashed".*[( ]src\/[\w/]+\.ts:\d+/,
+    /"event":"crashed".*[( ](src|cli)\/[\w/-]+\.ts:\d+/,
   )
   const bare = `fs.globSync('dist/{node,cli,chunks/*}.{js,cjs}').filter((file) => !fs.existsSync(file + '.map'))`
   expect(await kubectl(`${node} -p`, bare)).toBe('[]\n')

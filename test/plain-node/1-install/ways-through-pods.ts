@@ -1,6 +1,6 @@
 /** The ways to a password that need a node. test/control-plane/access-ways.test.ts has the others. */
 import { expect, onTestFinished, test } from 'vitest'
-import type { Report } from '../../../src/cli/access/report.ts'
+import type { Report } from '../../../cli/access/report.ts'
 import { apply, kubectl, retry } from '../../support/node/cluster.ts'
 import { IMAGES } from '../../support/node/images.ts'
 import { succeed } from '../../support/processes/command.ts'

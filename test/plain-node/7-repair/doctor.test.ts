@@ -1,5 +1,5 @@
 import { beforeAll, expect, onTestFinished, test } from 'vitest'
-import type { ReportedFinding } from '../../../src/cli/doctor/finding.ts'
+import type { ReportedFinding } from '../../../cli/doctor/finding.ts'
 import type { Anything } from '../../support/kube.ts'
 import { apply, get, kubectl, retry } from '../../support/node/cluster.ts'
 import { readText } from '../../support/pages/page.ts'

@@ -116,6 +116,6 @@ test.each([
   ['-', 0, '-: ApplicationDefinition "postgres": ok'],
   ['- missing.yaml', 2, 'missing.yaml: cannot be read (ENOENT)'],
 ])('mintonce check %s exits with %d', async (files, code, message) => {
-  const ended = await runInShell(`echo '${POSTGRES}' | '${process.execPath}' src/cli.ts check ${files}`)
+  const ended = await runInShell(`echo '${POSTGRES}' | '${process.execPath}' cli/cli.ts check ${files}`)
   expect([ended.code, ended.stdout + ended.stderr]).toEqual([code, expect.stringContaining(message)])
 })

@@ -3,8 +3,7 @@ import { build, type Metafile } from 'esbuild'
 import { describe, expect, test } from 'vitest'
 import { ROOT } from '../../support/root.ts'
 
-const CONVERSION_FILES =
-  /^src\/(platform\/conversion\/|platform\/jobs\/convert\.ts|k8s\/(node-exec|conversion-kube)\.ts)/
+const CONVERSION_FILES = /^cli\/(conversion\/|jobs\/convert\.ts|shared\/k8s\/node-exec\.ts)/
 
 /** Every module that an entry point reaches, with its imports. */
 async function inputsOf(entry: string): Promise<Metafile['inputs']> {
@@ -32,7 +31,7 @@ describe('the conversion', () => {
   })
 
   test('and the Kubernetes client are loaded on demand by the command line', async () => {
-    const inputs = await inputsOf('src/cli.ts')
+    const inputs = await inputsOf('cli/cli.ts')
     const now = new Set<string>()
     const follow = (file: string) => {
       if (now.has(file)) return
@@ -41,11 +40,11 @@ describe('the conversion', () => {
         if (kind === 'import-statement') follow(path)
       }
     }
-    follow('src/cli.ts')
-    expect([...now]).toContain('src/cli/command-line.ts')
+    follow('cli/cli.ts')
+    expect([...now]).toContain('cli/command-line.ts')
     expect([...now].filter((file) => CONVERSION_FILES.test(file))).toEqual([])
-    expect(inputs['src/k8s/node-exec.ts']?.imports).toContainEqual(
-      expect.objectContaining({ path: 'src/k8s/node-client-library.ts', kind: 'dynamic-import' }),
+    expect(inputs['cli/shared/k8s/node-exec.ts']?.imports).toContainEqual(
+      expect.objectContaining({ path: 'cli/shared/k8s/node-client-library.ts', kind: 'dynamic-import' }),
     )
     expect([...now]).not.toContain('@kubernetes/client-node')
   })

@@ -1,12 +1,12 @@
 import { beforeAll, describe, expect, test } from 'vitest'
+import { openSandboxFor } from '../../../cli/demo/demo.ts'
+import { platformStory } from '../../../cli/demo/platform-story.ts'
+import { type Story, tell } from '../../../cli/demo/story.ts'
+import { teamStory } from '../../../cli/demo/team-story.ts'
+import { servicesFor } from '../../../cli/shared/command-services.ts'
 import { createApp } from '../../../src/app.ts'
-import { openSandboxFor } from '../../../src/cli/demo/demo.ts'
-import { platformStory } from '../../../src/cli/demo/platform-story.ts'
-import { type Story, tell } from '../../../src/cli/demo/story.ts'
-import { teamStory } from '../../../src/cli/demo/team-story.ts'
 import type { Fetch } from '../../../src/core/deps.ts'
 import { sendOver } from '../../../src/k8s/send.ts'
-import { servicesFor } from '../../../src/node/command-services.ts'
 import { type Ended, runCommand } from '../../support/processes/cli.ts'
 
 /** Changes a response. It also gets the first password and the first stored value after the definition step. */

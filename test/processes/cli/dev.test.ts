@@ -3,7 +3,7 @@ import { once } from 'node:events'
 import { readFile, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest'
-import { clusterBanner } from '../../../src/cli/local-server/banner.ts'
+import { clusterBanner } from '../../../cli/local-server/banner.ts'
 import type { ApiServer } from '../../support/backends/api-server.ts'
 import { startSandboxApiServer } from '../../support/backends/sandbox-api-server.ts'
 import {

@@ -1,7 +1,7 @@
 import { writeFile } from 'node:fs/promises'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
+import { runSweep } from '../../../cli/jobs/sweep.ts'
 import { ok } from '../../../src/core/result.ts'
-import { runSweep } from '../../../src/platform/jobs/sweep.ts'
 import { releaseOf } from '../../contract/tenant.ts'
 import type { ApiServer } from '../../support/backends/api-server.ts'
 import { startSandboxApiServer } from '../../support/backends/sandbox-api-server.ts'

@@ -2,8 +2,8 @@
 import { chmod, mkdir, mkdtemp, readdir, rm, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { afterEach, beforeEach, expect, test, vi } from 'vitest'
-import { findInstallations } from '../../../src/cli/local-server/database/installations.ts'
-import { startPostgresql } from '../../../src/cli/local-server/database/postgresql.ts'
+import { findInstallations } from '../../../cli/local-server/database/installations.ts'
+import { startPostgresql } from '../../../cli/local-server/database/postgresql.ts'
 
 const WORKING = { postgres: 'echo "postgres (PostgreSQL) 17.2 (Homebrew)"', initdb: '', pg_ctl: '' }
 

@@ -4,15 +4,16 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest'
 import { parse } from 'yaml'
+import { matches } from '../../../cli/conversion/matches.ts'
 import { sourceKinds } from '../../../src/definitions/sources/index.ts'
 import { formats } from '../../../src/formats/index.ts'
-import { matches } from '../../../src/formats/matches.ts'
 import { exampleDefinitions } from '../../support/backends/manifests.ts'
 import { codeOf } from '../../support/pages/code.ts'
 import { readPage } from '../../support/pages/page.ts'
 import { answersTo, runCommand } from '../../support/processes/cli.ts'
 import { startProgram } from '../../support/processes/program.ts'
 import { ROOT } from '../../support/root.ts'
+import { SOURCE_FOLDERS } from '../../support/tools/build-files.ts'
 
 let folder: string
 beforeAll(async () => {
@@ -66,7 +67,7 @@ async function applyDiff(diff: string): Promise<void> {
 test('the steps of docs/contributing/adding-an-engine.md add a format that mints', async () => {
   const { text } = await readPage('docs/contributing/adding-an-engine.md')
   expect(formats.has('double-sha1')).toBe(false)
-  for (const name of ['src', 'deploy', 'dev', 'package.json'])
+  for (const name of [...SOURCE_FOLDERS, 'deploy', 'dev', 'package.json'])
     await cp(join(ROOT, name), join(folder, name), { recursive: true })
   await symlink(join(ROOT, 'node_modules'), join(folder, 'node_modules'))
   const source = join(folder, /`(src\/\S*double-sha1\.ts)`/.exec(text)?.[1] ?? '')

@@ -2,7 +2,7 @@ import { spawn } from 'node:child_process'
 import { readFile, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { expect, onTestFinished, test } from 'vitest'
-import { helpOf } from '../../../src/kubectl/help.ts'
+import { helpOf } from '../../../cli/kubectl/help.ts'
 import { kubeconfig } from '../../support/network/kubeconfig-file.ts'
 import { temporaryFolder } from '../../support/network/loopback.ts'
 import { ended, serveCommand } from '../../support/processes/cli.ts'
@@ -11,7 +11,7 @@ import { ROOT } from '../../support/root.ts'
 
 // A shell script plays kubectl here. The real one runs in test/control-plane/kubectl-{plugins,login}.test.ts.
 
-const MINT = `'${process.execPath}' '${join(ROOT, 'src/kubectl/kubectl-mint.ts')}'`
+const MINT = `'${process.execPath}' '${join(ROOT, 'cli/kubectl/kubectl-mint.ts')}'`
 const ANSWER = `echo '${JSON.stringify({
   apiVersion: 'credentials.cozystack.io/v1alpha1',
   kind: 'CredentialRequest',
@@ -137,7 +137,7 @@ test('without kubectl, the plugins mint, wait, complete and revoke against `mint
   })
   const run = (name: string, args: string, nodeFlags = '') =>
     shell(
-      `PATH=/nowhere '${process.execPath}' ${nodeFlags} '${ROOT}/src/kubectl/kubectl-${name}.ts' --kubeconfig ${file} -n tenant-acme --group core.cozystack.io ${args}`,
+      `PATH=/nowhere '${process.execPath}' ${nodeFlags} '${ROOT}/cli/kubectl/kubectl-${name}.ts' --kubeconfig ${file} -n tenant-acme --group core.cozystack.io ${args}`,
     )
   expect(await run('mint', 'orders.web -o password')).toMatchObject({
     code: 0,

@@ -33,7 +33,7 @@ const PATRONI: Readonly<Record<string, object>> = {
   'patroni-1': { metadata: { name: 'patroni-1' }, spec: { containers: [] }, status: { phase: 'Running' } },
 }
 
-/** Left out of every result. test/unit/kubectl/session.test.ts checks it. */
+/** Left out of every result. test/unit/cli/kubectl/session.test.ts checks it. */
 const EXPIRY_NOTICE = /^The password expires at .* set --ttl\.\n/m
 
 async function start(args: readonly string[], api = account(), env: Record<string, string> = {}) {

@@ -1,4 +1,4 @@
-/** A token command beside signals and terminals. test/unit/kubectl/server/token-command.test.ts has the renewal. */
+/** A token command beside signals and terminals. test/unit/cli/kubectl/server/token-command.test.ts has the renewal. */
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { readFile, writeFile } from 'node:fs/promises'

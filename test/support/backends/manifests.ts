@@ -1,7 +1,7 @@
 import { readdir, readFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { parseAllDocuments } from 'yaml'
-import { exampleTenant } from '../../../src/sandbox/example.ts'
+import { exampleTenant } from '../../../cli/sandbox/example.ts'
 import { ROOT } from '../root.ts'
 
 /** The shipped RBAC objects, including those for trust anchors. */

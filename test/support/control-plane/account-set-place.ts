@@ -1,8 +1,8 @@
 /** A real API server with mintonce behind it, and the operator's shipped rights and policies. */
 import { writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
+import type { Endpoint } from '../../../controllers/databases/endpoint.ts'
 import { createClient } from '../../../src/client/client.ts'
-import type { Endpoint } from '../../../src/databases/endpoint.ts'
 import { ACCOUNT_SET_API_VERSION } from '../../../src/k8s/crds/account-set.ts'
 import { KUBE_ORIGIN } from '../../../src/k8s/send.ts'
 import { adminOf } from '../kube.ts'

@@ -1,6 +1,6 @@
 /** Confirms a risky edit of an AccountSet, which deploy/operator/risky-edits.yaml would otherwise deny. */
 import { randomUUID } from 'node:crypto'
-import { CONFIRM_ANNOTATION } from '../../../src/core/confirmation.ts'
+import { CONFIRM_ANNOTATION } from '../../../controllers/core/confirmation.ts'
 import type { Anything } from '../kube.ts'
 
 /** The `metadata` for a merge patch or a manifest. */

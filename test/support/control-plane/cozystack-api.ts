@@ -2,7 +2,7 @@
  * How the API server of Cozystack 1.6.2 handles a tenant's application. It authorizes the tenant and evaluates admission
  * policies, for which stub CRDs stand in. It then writes the HelmRelease in a request of its own.
  */
-import { TENANT } from '../../../src/sandbox/example.ts'
+import { TENANT } from '../../../cli/sandbox/example.ts'
 import type { Anything } from '../kube.ts'
 import { PLATFORM_VALUES_FROM } from './cozystack.ts'
 import type { ControlPlane } from './start.ts'

@@ -1,7 +1,7 @@
 /** What Cozystack 1.6.2 gives a tenant, and how it defines its kinds, as far as mintonce meets them. */
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { binding, group, TENANT } from '../../../src/sandbox/example.ts'
+import { binding, group, TENANT } from '../../../cli/sandbox/example.ts'
 import { exampleDefinitions } from '../backends/manifests.ts'
 import type { Anything } from '../kube.ts'
 import { ROOT } from '../root.ts'

@@ -1,4 +1,4 @@
-import { exampleMintService, exampleTenant } from '../../../src/sandbox/example.ts'
+import { exampleMintService, exampleTenant } from '../../../cli/sandbox/example.ts'
 import { stockDefinitions, tenantAccess } from './cozystack.ts'
 import { applyForeignCrds } from './crds.ts'
 import type { ControlPlane } from './start.ts'

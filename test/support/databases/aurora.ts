@@ -2,7 +2,7 @@
  * Imitations of Amazon Aurora. Its readers share the writer's storage, which no other server can. Ordinary replicas stand in
  * for them, and the writer does not see them as such. Nothing here has run on Aurora.
  */
-import type * as mysqlClient from '../../../src/databases/mysql/client.ts'
+import type * as mysqlClient from '../../../controllers/databases/mysql/client.ts'
 import { imitateRdsForMysql, imitateRdsForPostgresql } from './rds.ts'
 import type { AsSuperuser, Client, Login } from './server.ts'
 

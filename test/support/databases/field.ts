@@ -1,5 +1,5 @@
 /** The servers on which the operator is tested. They differ as the servers of its users do. */
-import type { Endpoint } from '../../../src/databases/endpoint.ts'
+import type { Endpoint } from '../../../controllers/databases/endpoint.ts'
 import { IS_USUAL_RUN } from '../../sizes.ts'
 import { IS_SOAK } from '../soak.ts'
 import { IS_ROOT_ON_DEBIAN } from '../tools/debian.ts'

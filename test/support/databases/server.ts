@@ -1,7 +1,7 @@
 /** A real database server on loopback, prepared for the operator with the SQL of docs/databases/admin-user.md. */
 import { randomBytes } from 'node:crypto'
 import { readFile } from 'node:fs/promises'
-import type { Endpoint } from '../../../src/databases/endpoint.ts'
+import type { Endpoint } from '../../../controllers/databases/endpoint.ts'
 import { type Authority, createAuthority } from '../certificates.ts'
 import type { Place } from '../processes/place.ts'
 

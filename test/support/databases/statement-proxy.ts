@@ -6,7 +6,7 @@
 import { once } from 'node:events'
 import { type AddressInfo, connect, createServer, type Socket } from 'node:net'
 import { setImmediate as nextTurn } from 'node:timers/promises'
-import type { Endpoint } from '../../../src/databases/endpoint.ts'
+import type { Endpoint } from '../../../controllers/databases/endpoint.ts'
 import { HOST } from './server.ts'
 import { type ClientMessage, createProtocolReader } from './wire-protocols.ts'
 

@@ -1,5 +1,5 @@
 /** As much of the PostgreSQL and MySQL protocols as a proxy needs to tell requests and answers apart. Neither may use TLS. */
-import type { Endpoint } from '../../../src/databases/endpoint.ts'
+import type { Endpoint } from '../../../controllers/databases/endpoint.ts'
 
 export interface ClientMessage {
   readonly bytes: Buffer

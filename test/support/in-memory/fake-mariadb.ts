@@ -1,5 +1,5 @@
 import { createHash } from 'node:crypto'
-import type { ExecAnswer } from '../../../src/k8s/conversion-kube.ts'
+import type { ExecAnswer } from '../../../cli/conversion/conversion-kube.ts'
 
 /** A database with one platform account. */
 export interface FakeEngine {

@@ -6,7 +6,7 @@ import type { AddressInfo } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { getRequestListener } from '@hono/node-server'
-import { openExample } from '../../../src/cli/local-server/example.ts'
+import { openExample } from '../../../cli/local-server/example.ts'
 
 /** A token of the example tenant whose holder may mint. */
 export const ADMIN_TOKEN = 'tenant-admin'

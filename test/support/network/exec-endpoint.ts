@@ -4,7 +4,7 @@ import { createServer } from 'node:http'
 import { createServer as createTlsServer, type ServerOptions } from 'node:https'
 import type { AddressInfo } from 'node:net'
 import { type WebSocket, WebSocketServer } from 'ws'
-import type { ExecTarget } from '../../../src/k8s/conversion-kube.ts'
+import type { ExecTarget } from '../../../cli/conversion/conversion-kube.ts'
 
 /** Run a program, refuse with an HTTP status, or handle the socket directly. */
 export type Reaction =

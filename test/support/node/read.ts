@@ -1,5 +1,5 @@
 /** Reads what tests poll for over one kept connection. Starting kubectl costs about twenty times the CPU time. */
-import { openKubeconfig } from '../../../src/k8s/node-kubeconfig.ts'
+import { openKubeconfig } from '../../../cli/shared/k8s/node-kubeconfig.ts'
 import { KUBE_ORIGIN } from '../../../src/k8s/send.ts'
 import type { Anything } from '../kube.ts'
 

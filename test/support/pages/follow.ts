@@ -4,7 +4,7 @@ import { dirname, join } from 'node:path'
 import { CURL } from '../processes/cli.ts'
 import { command, succeed } from '../processes/command.ts'
 import { ROOT } from '../root.ts'
-import { BUILD_FILES } from '../tools/build-files.ts'
+import { BUILD_FILES, SOURCE_FOLDERS } from '../tools/build-files.ts'
 import { ownBuild } from '../tools/own-build.ts'
 import { type BlockId, codeOf, fencesIn } from './code.ts'
 import { readPage } from './page.ts'
@@ -23,7 +23,7 @@ export interface Followed {
   readonly remove: () => Promise<void>
 }
 
-const FOLDERS = ['deploy', 'knative', 'docs', 'bin', 'examples', 'src', 'dev']
+const FOLDERS = ['deploy', 'knative', 'docs', 'bin', 'examples', ...SOURCE_FOLDERS, 'dev']
 
 export async function makeClone(): Promise<Pick<Followed, 'folder' | 'remove'>> {
   const folder = await mkdtemp(join(tmpdir(), 'mintonce-clone.'))

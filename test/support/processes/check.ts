@@ -1,4 +1,4 @@
-import { checkFiles } from '../../../src/cli/check/check.ts'
+import { checkFiles } from '../../../cli/check/check.ts'
 import { parseManifests } from '../../../src/k8s/node-yaml.ts'
 
 type Files = Pick<Parameters<typeof checkFiles>[0], 'files' | 'release' | 'readDocuments'>

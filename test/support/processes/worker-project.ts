@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { ROOT } from '../root.ts'
-import { BUILD_FILES } from '../tools/build-files.ts'
+import { BUILD_FILES, SOURCE_FOLDERS } from '../tools/build-files.ts'
 import { succeed } from './command.ts'
 import { freePorts } from './ports.ts'
 import { type Running, startProgram } from './program.ts'
@@ -30,7 +30,7 @@ export async function createWorkerProject({ path, env = {} }: ProjectOptions = {
   const folder = await mkdtemp(join(tmpdir(), 'mintonce-project.'))
   for (const name of ['dev', 'node_modules']) await symlink(join(ROOT, name), join(folder, name))
   // Not linked: what the client's types are made of has to be in the folder.
-  await succeed('cp', ['-R', join(ROOT, 'src'), folder])
+  await succeed('cp', ['-R', ...SOURCE_FOLDERS, folder], { cwd: ROOT })
   for (const name of [...BUILD_FILES, 'wrangler.toml']) await cp(join(ROOT, name), join(folder, name))
   // Not what somebody has put beside them: keys and certificates.
   const configurations = (await readdir(join(ROOT, 'deploy/workerd'))).filter((name) =>

@@ -1,4 +1,5 @@
 import { randomUUID } from 'node:crypto'
+import { TENANT } from '../../../cli/sandbox/example.ts'
 import { readConfig } from '../../../src/config/config.ts'
 import { type Metrics, noMetrics, type RequestLabels } from '../../../src/core/deps.ts'
 import { getOver } from '../../../src/core/get.ts'
@@ -7,7 +8,6 @@ import type { HelmRelease } from '../../../src/k8s/objects.ts'
 import { sendOver } from '../../../src/k8s/send.ts'
 import type { AdmissionRequest, AdmissionVerdict } from '../../../src/platform/sync/admission/verdict.ts'
 import { createAdmissionApp } from '../../../src/platform/sync/routes/admission-app.ts'
-import { TENANT } from '../../../src/sandbox/example.ts'
 import { createServices } from '../../../src/services.ts'
 import type { SyncPlace } from '../in-memory/sync-place.ts'
 

@@ -1,4 +1,6 @@
-/** What a clone needs beside `src`, `dev` and `node_modules` for `npm run build`, by their paths from the root. */
+export const SOURCE_FOLDERS = ['src', 'controllers', 'cli'] as const
+
+/** What a clone needs beside `SOURCE_FOLDERS`, `dev` and `node_modules` for `npm run build`, by their paths from the root. */
 export const BUILD_FILES = [
   'package.json',
   'tsconfig.json',

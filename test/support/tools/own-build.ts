@@ -1,7 +1,7 @@
 import { cp, readdir, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { ROOT } from '../root.ts'
-import { BUILD_FILES } from './build-files.ts'
+import { BUILD_FILES, SOURCE_FOLDERS } from './build-files.ts'
 import { cachedFolder, removeStale } from './cache.ts'
 
 /** The command line reads the shipped roles from beside `dist`. */
@@ -19,7 +19,7 @@ async function filesIn(...folders: readonly string[]): Promise<readonly string[]
 /** Every file that the bundles are made from. */
 export const buildInputs = async (): Promise<readonly string[]> => [
   ...['package-lock.json', ...BUILD_FILES].map((name) => join(ROOT, name)),
-  ...(await filesIn('src', 'dev')),
+  ...(await filesIn(...SOURCE_FOLDERS, 'dev')),
 ]
 
 async function build(folder: string): Promise<void> {

@@ -1,10 +1,12 @@
 /** The last release, and the global setup of test/released-builds, which builds the working tree. */
+
 import { cp, mkdtempDisposable, rm, symlink } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import type { TestProject } from 'vitest/node'
 import { succeed } from '../processes/command.ts'
 import { ROOT } from '../root.ts'
+import { SOURCE_FOLDERS } from './build-files.ts'
 import { cachedFolder, report } from './cache.ts'
 import { program } from './programs.ts'
 
@@ -40,7 +42,7 @@ export const buildRelease = (commit: Release) =>
   })
 
 const SOURCES = [
-  'src',
+  ...SOURCE_FOLDERS,
   'dev',
   'deploy',
   'knative',

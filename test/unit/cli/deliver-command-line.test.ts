@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { parseCommandLine } from '../../../src/cli/command-line.ts'
+import { parseCommandLine } from '../../../cli/command-line.ts'
 
 const parse = (line: string) => parseCommandLine(`deliver ${line}`.trim().split(' '))
 

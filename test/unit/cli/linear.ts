@@ -1,8 +1,12 @@
 /** Checks that the work of a command grows no faster than its input, without depending on a clock. */
-import { Session } from 'node:inspector/promises'
-import { expect } from 'vitest'
 
-/** The calls of each function in `src`, as V8 counts them. A scan of a list calls its callback for each item. */
+import { Session } from 'node:inspector/promises'
+import { join } from 'node:path'
+import { expect } from 'vitest'
+import { ROOT } from '../../support/root.ts'
+import { SOURCE_FOLDERS } from '../../support/tools/build-files.ts'
+
+/** The calls of each function in the source, as V8 counts them. A scan of a list calls its callback for each item. */
 async function countCalls(work: () => Promise<unknown>): Promise<ReadonlyMap<string, number>> {
   const session = new Session()
   session.connect()
@@ -11,7 +15,9 @@ async function countCalls(work: () => Promise<unknown>): Promise<ReadonlyMap<str
     await session.post('Profiler.startPreciseCoverage', { callCount: true })
     await work()
     const { result } = await session.post('Profiler.takePreciseCoverage')
-    const scripts = result.filter(({ url }) => url.includes('/src/') && !url.includes('node_modules'))
+    const scripts = result.filter(({ url }) =>
+      SOURCE_FOLDERS.some((folder) => url.includes(join(ROOT, folder, '/'))),
+    )
     return new Map(
       scripts.flatMap(({ url, functions }) =>
         functions.map(({ functionName, ranges: [whole] }) => [

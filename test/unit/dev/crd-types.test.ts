@@ -1,12 +1,14 @@
-import { readdir, readFile } from 'node:fs/promises'
+import { globSync } from 'node:fs'
+import { readFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
-import { FOLDER, generateFiles } from '../../../dev/crd-types/generate.ts'
+import { generateFiles } from '../../../dev/crd-types/generate.ts'
 import { TYPED_KINDS, type TypedKind } from '../../../dev/crd-types/kinds.ts'
 import { generateShapes } from '../../../dev/crd-types/shapes.ts'
 import { generateTypes } from '../../../dev/crd-types/types.ts'
 import { fieldsOf } from '../../../dev/reference/fields.ts'
 import type { Schema } from '../../../dev/reference/schemas.ts'
+import { ROOT } from '../../support/root.ts'
 
 const withSpecField = (added: Schema): TypedKind => ({
   ...TYPED_KINDS.Login,
@@ -15,9 +17,11 @@ const withSpecField = (added: Schema): TypedKind => ({
 
 test('the generated types and shapes match the CRDs', async () => {
   const files = await generateFiles()
-  expect((await readdir(FOLDER)).toSorted()).toEqual([...files.keys()].toSorted())
+  expect(globSync('{src,controllers,cli}/**/generated/*', { cwd: ROOT }).toSorted()).toEqual(
+    [...files.keys()].toSorted(),
+  )
   for (const [name, text] of files)
-    expect(await readFile(join(FOLDER, name), 'utf8'), `${name} is stale: run "npm run generate"`).toBe(text)
+    expect(await readFile(join(ROOT, name), 'utf8'), `${name} is stale: run "npm run generate"`).toBe(text)
 })
 
 test.each(Object.entries(TYPED_KINDS))('every path that refines %s exists in its CRD', (_name, kind) => {

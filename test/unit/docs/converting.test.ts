@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
 import { parse, parseAllDocuments } from 'yaml'
-import { MAX_ENTRIES, SHARD_NAMES } from '../../../src/platform/conversion/conversion-record.ts'
+import { MAX_ENTRIES, SHARD_NAMES } from '../../../cli/conversion/conversion-record.ts'
 import { exampleDefinitions } from '../../support/backends/manifests.ts'
 import { readObjects, readPage, readText, rowsOf } from '../../support/pages/page.ts'
 

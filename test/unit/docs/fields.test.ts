@@ -1,9 +1,9 @@
 /** The guides' samples agree with the schemas and the examples. */
 import { expect, test } from 'vitest'
 import { parse } from 'yaml'
+import { findRejections } from '../../../cli/shared/manifests/crd/validate.ts'
 import { fieldsOf } from '../../../dev/reference/fields.ts'
 import { KINDS } from '../../../dev/reference/schemas.ts'
-import { findRejections } from '../../../src/cli/shared/manifests/crd/validate.ts'
 import { isObject } from '../../../src/core/json.ts'
 import { blocksOf, codeOf } from '../../support/pages/code.ts'
 import { readObjects, readText } from '../../support/pages/page.ts'

@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest'
-import { EXIT } from '../../../src/kubectl/exit-codes.ts'
-import { flagsOf } from '../../../src/kubectl/flags.ts'
-import { helpOf } from '../../../src/kubectl/help.ts'
+import { EXIT } from '../../../cli/kubectl/exit-codes.ts'
+import { flagsOf } from '../../../cli/kubectl/flags.ts'
+import { helpOf } from '../../../cli/kubectl/help.ts'
 import { fencesOf, PAGES } from '../../support/pages/code.ts'
 import { keysOf, readPage, readText } from '../../support/pages/page.ts'
 

@@ -20,7 +20,7 @@ test.each(PAGES)('%s: every link resolves', async (page) => {
 
 // Outside a clone, npx would fetch a stranger's package. A pod has no such command, so `kubectl exec` names the file.
 test.each(PAGES)('%s: the command is spelled mintonce', async (page) => {
-  const otherSpelling = /(npx|npm exec)( -\S*)* mintonce|bin\/mintonce |node (src\/cli\.ts|dist\/cli\.js)/
+  const otherSpelling = /(npx|npm exec)( -\S*)* mintonce|bin\/mintonce |node (cli\/cli\.ts|dist\/cli\.js)/
   const lines = (await readText(page)).split('\n').filter((line) => !/^kubectl .*exec /.test(line))
   expect(lines.filter((line) => otherSpelling.test(line))).toEqual([])
 })

@@ -107,7 +107,7 @@ const namesIn = (...tables: readonly object[]): readonly string[] => tables.flat
 const unusedIn = (source: string, names: readonly string[]): readonly string[] =>
   names.filter((name) => !source.includes(`'${name}'`))
 
-const source = sourceOf('src')
+const source = sourceOf('{src,controllers,cli}')
 
 test('the log events are those that the code logs', () => {
   type Groups = typeof LOG_EVENTS
@@ -121,7 +121,7 @@ test('the log events are those that the code logs', () => {
 const METRIC_NAME = /(?<=')mintonce_(?!auth|pooler)\w+(?=')/g
 
 test('the metrics are those that the code creates', () => {
-  const created = sourceOf('src/{node,controllers}').match(METRIC_NAME)
+  const created = sourceOf('{src/node,controllers}').match(METRIC_NAME)
   expect(new Set(namesIn(...Object.values(METRICS))), 'correct dev/reference/tables/metrics.ts').toEqual(
     new Set(created),
   )
@@ -141,7 +141,7 @@ const { login, accountSet, ...serverEvents } = EVENTS
 
 describe.each([
   {
-    folders: 'src/{credentials,platform}',
+    folders: '{src/credentials,src/platform,cli/conversion,cli/jobs}',
     own: namesIn(...Object.values(serverEvents)),
     others: [
       ...namesIn(ANCHOR_REASONS, ...Object.values(FAILURE_CODES)),
@@ -151,13 +151,13 @@ describe.each([
     ],
   },
   {
-    folders: 'src/controllers/logins',
+    folders: 'controllers/logins',
     own: namesIn(login, READY_REASONS, ROTATABLE_REASONS, DEGRADED_REASONS),
     others: namesIn(APPLIED_REASONS),
   },
   // NotStarted is only the value of a metric's label.
   {
-    folders: 'src/{controllers/operator,databases}',
+    folders: 'controllers/{operator,databases}',
     own: [...namesIn(accountSet, ACCOUNT_SET_REASONS), ...OF_BYPASSES],
     others: ['NotStarted'],
   },

@@ -1,11 +1,11 @@
 /** The parts of the example in docs/databases/tls-for-clients.md fit together. */
 import { expect, test } from 'vitest'
 import { parse } from 'yaml'
-import { readAccountSet } from '../../../src/cli/check/account-set-manifest.ts'
-import { findRejections } from '../../../src/cli/shared/manifests/crd/validate.ts'
-import { render } from '../../../src/controllers/logins/secret/secret.ts'
+import { readAccountSet } from '../../../cli/check/account-set-manifest.ts'
+import { findRejections } from '../../../cli/shared/manifests/crd/validate.ts'
+import { inheritableTlsMode } from '../../../controllers/k8s/client-tls.ts'
+import { render } from '../../../controllers/logins/secret/secret.ts'
 import { decodeData } from '../../../src/core/text.ts'
-import { inheritableTlsMode } from '../../../src/k8s/crds/client-tls.ts'
 import { codeOf } from '../../support/pages/code.ts'
 
 const accountSet = parse(codeOf('#tls-account-set'))

@@ -3,11 +3,11 @@
  * unless it can log in. They are variants of `museum-admin` in test/fixtures/format-7.
  */
 import { describe, expect, test } from 'vitest'
-import { listCandidates } from '../../../src/cli/rotate-admin/secret.ts'
-import { openDatabase } from '../../../src/controllers/operator/connections/open-database.ts'
+import { listCandidates } from '../../../cli/rotate-admin/secret.ts'
+import type { Endpoint } from '../../../controllers/databases/endpoint.ts'
+import { WrongPassword } from '../../../controllers/databases/errors.ts'
+import { openDatabase } from '../../../controllers/operator/connections/open-database.ts'
 import { encodeData } from '../../../src/core/text.ts'
-import type { Endpoint } from '../../../src/databases/endpoint.ts'
-import { WrongPassword } from '../../../src/databases/errors.ts'
 import type { Login } from '../../support/databases/server.ts'
 import { createWorld } from '../../support/in-memory/operator-world.ts'
 import type { Anything } from '../../support/kube.ts'

@@ -1,18 +1,18 @@
 /** test/released-builds/stored-data/format-10.ts runs the controllers on the same samples, with real servers. */
 import { describe, expect, test } from 'vitest'
-import { isReportedByAccountSet } from '../../../src/cli/doctor/shared-reports.ts'
-import { findRejections } from '../../../src/cli/shared/manifests/crd/validate.ts'
-import { toAccount } from '../../../src/controllers/logins/accounts.ts'
-import { plan } from '../../../src/controllers/logins/plan/plan.ts'
+import { isReportedByAccountSet } from '../../../cli/doctor/shared-reports.ts'
+import { findRejections } from '../../../cli/shared/manifests/crd/validate.ts'
+import { readMarker, writeMarker } from '../../../controllers/databases/ownership-marker.ts'
+import { toAccount } from '../../../controllers/logins/accounts.ts'
+import { plan } from '../../../controllers/logins/plan/plan.ts'
 import {
   readClaim,
   readDelivery,
   readUserCredentials,
   render,
   withClaim,
-} from '../../../src/controllers/logins/secret/secret.ts'
-import { summarizeSecret } from '../../../src/controllers/operator/kubernetes/account-secret.ts'
-import { readMarker, writeMarker } from '../../../src/databases/ownership-marker.ts'
+} from '../../../controllers/logins/secret/secret.ts'
+import { summarizeSecret } from '../../../controllers/operator/kubernetes/account-secret.ts'
 import { fullName, listDownWorkloads } from '../../../src/k8s/crds/login.ts'
 import { callOver } from '../../support/in-memory/app-over.ts'
 import { syncPlace } from '../../support/in-memory/sync-place.ts'

@@ -1,9 +1,9 @@
 /** test/released-builds/stored-data/format-11.ts runs the controllers on the same samples, with real servers. */
 import { describe, expect, test } from 'vitest'
-import { findRejections } from '../../../src/cli/shared/manifests/crd/validate.ts'
-import { readDelivery, readUserCredentials, render } from '../../../src/controllers/logins/secret/secret.ts'
-import { readSessionWait, withSessionWait } from '../../../src/controllers/logins/secret/session-wait.ts'
-import { readMarker, writeMarker } from '../../../src/databases/ownership-marker.ts'
+import { findRejections } from '../../../cli/shared/manifests/crd/validate.ts'
+import { readMarker, writeMarker } from '../../../controllers/databases/ownership-marker.ts'
+import { readDelivery, readUserCredentials, render } from '../../../controllers/logins/secret/secret.ts'
+import { readSessionWait, withSessionWait } from '../../../controllers/logins/secret/session-wait.ts'
 import { collectionOf, loaderOf } from '../../support/fixtures.ts'
 import { callOver } from '../../support/in-memory/app-over.ts'
 import { syncPlace } from '../../support/in-memory/sync-place.ts'

@@ -1,8 +1,8 @@
 /** test/released-builds/stored-data/format-12.ts runs the operator on the same samples, with real servers. */
 import { describe, expect, test } from 'vitest'
-import { checkHardening } from '../../../src/cli/doctor/production/account-set.ts'
-import { findRejections } from '../../../src/cli/shared/manifests/crd/validate.ts'
-import { writeMarker } from '../../../src/databases/ownership-marker.ts'
+import { checkHardening } from '../../../cli/doctor/production/account-set.ts'
+import { findRejections } from '../../../cli/shared/manifests/crd/validate.ts'
+import { writeMarker } from '../../../controllers/databases/ownership-marker.ts'
 import { callOver } from '../../support/in-memory/app-over.ts'
 import { syncPlace } from '../../support/in-memory/sync-place.ts'
 import type { Anything } from '../../support/kube.ts'

@@ -1,8 +1,8 @@
 import { beforeEach, describe, expect, test } from 'vitest'
-import { findRejections } from '../../../src/cli/shared/manifests/crd/validate.ts'
-import { toAccount } from '../../../src/controllers/logins/accounts.ts'
-import { plan } from '../../../src/controllers/logins/plan/plan.ts'
-import { findScheduleProblem, nextScheduled } from '../../../src/controllers/logins/schedule.ts'
+import { findRejections } from '../../../cli/shared/manifests/crd/validate.ts'
+import { toAccount } from '../../../controllers/logins/accounts.ts'
+import { plan } from '../../../controllers/logins/plan/plan.ts'
+import { findScheduleProblem, nextScheduled } from '../../../controllers/logins/schedule.ts'
 import {
   type MintClaim,
   readClaim,
@@ -10,7 +10,7 @@ import {
   readUserCredentials,
   render,
   withClaim,
-} from '../../../src/controllers/logins/secret/secret.ts'
+} from '../../../controllers/logins/secret/secret.ts'
 import { noMetrics } from '../../../src/core/deps.ts'
 import { createExpiry } from '../../../src/credentials/expiry/expiry.ts'
 import { accountNames, fullName, secretName } from '../../../src/k8s/crds/login.ts'

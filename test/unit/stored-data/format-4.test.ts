@@ -1,20 +1,16 @@
 /** test/released-builds/stored-data/format-4.ts runs the operator and the helper on the same samples, with real servers. */
 import { beforeAll, describe, expect, test } from 'vitest'
-import { findRejections } from '../../../src/cli/shared/manifests/crd/validate.ts'
-import {
-  findClaim,
-  findUnrecorded,
-  lastDelivery,
-} from '../../../src/controllers/logins/secret/last-delivery.ts'
-import { readDelivery, readUserCredentials, render } from '../../../src/controllers/logins/secret/secret.ts'
-import { nextRotationTime } from '../../../src/controllers/logins/status.ts'
-import { summarizeSecret } from '../../../src/controllers/operator/kubernetes/account-secret.ts'
+import { findRejections } from '../../../cli/shared/manifests/crd/validate.ts'
+import { readMarker, toOpenUser } from '../../../controllers/databases/ownership-marker.ts'
+import { findClaim, findUnrecorded, lastDelivery } from '../../../controllers/logins/secret/last-delivery.ts'
+import { readDelivery, readUserCredentials, render } from '../../../controllers/logins/secret/secret.ts'
+import { nextRotationTime } from '../../../controllers/logins/status.ts'
+import { summarizeSecret } from '../../../controllers/operator/kubernetes/account-secret.ts'
 import {
   byCredential,
   type StatusByCredential,
-} from '../../../src/controllers/operator/reconcile/desired-state.ts'
-import { findOriginal, findRevokingAccounts } from '../../../src/controllers/operator/reconcile/renamed.ts'
-import { readMarker, toOpenUser } from '../../../src/databases/ownership-marker.ts'
+} from '../../../controllers/operator/reconcile/desired-state.ts'
+import { findOriginal, findRevokingAccounts } from '../../../controllers/operator/reconcile/renamed.ts'
 import { collectionOf, fixture } from '../../support/fixtures.ts'
 import { callOver } from '../../support/in-memory/app-over.ts'
 import { type SyncPlace, syncPlace } from '../../support/in-memory/sync-place.ts'

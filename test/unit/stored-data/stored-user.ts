@@ -1,9 +1,9 @@
 /** The operator's real planner, on a server in memory that has one user with a stored ownership marker. */
 import { expect, onTestFinished } from 'vitest'
-import { openDatabase } from '../../../src/controllers/operator/connections/open-database.ts'
-import type { DesiredUser } from '../../../src/databases/desired-user.ts'
-import type { FoundUser } from '../../../src/databases/found-user.ts'
-import { type OwnershipMarker, readMarker } from '../../../src/databases/ownership-marker.ts'
+import type { DesiredUser } from '../../../controllers/databases/desired-user.ts'
+import type { FoundUser } from '../../../controllers/databases/found-user.ts'
+import { type OwnershipMarker, readMarker } from '../../../controllers/databases/ownership-marker.ts'
+import { openDatabase } from '../../../controllers/operator/connections/open-database.ts'
 import { poolOf, serverInMemory } from '../controllers/operator/server.ts'
 
 export const parseMarker = (note: string | undefined): OwnershipMarker =>

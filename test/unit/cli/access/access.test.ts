@@ -1,7 +1,7 @@
 /** `mintonce access` on clusters in memory. test/control-plane/access.test.ts compares its grants with real reviews. */
 import { describe, expect, test } from 'vitest'
-import { toCsv, toJson } from '../../../../src/cli/access/export.ts'
-import { toTable } from '../../../../src/cli/access/table.ts'
+import { toCsv, toJson } from '../../../../cli/access/export.ts'
+import { toTable } from '../../../../cli/access/table.ts'
 import { withKeptAccess } from '../../../../src/core/kept-access.ts'
 import { ENDED_BY_DELETION } from '../../../../src/core/stale-password.ts'
 import { nameBlock } from '../../../../src/credentials/team/block.ts'

@@ -1,5 +1,5 @@
-import { reviewAccess } from '../../../../src/cli/access/access.ts'
-import type { Report } from '../../../../src/cli/access/report.ts'
+import { reviewAccess } from '../../../../cli/access/access.ts'
+import type { Report } from '../../../../cli/access/report.ts'
 import type { Fetch } from '../../../../src/core/deps.ts'
 import { serveLists } from '../../../support/in-memory/listed-cluster.ts'
 import type { Anything } from '../../../support/kube.ts'

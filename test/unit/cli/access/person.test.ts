@@ -1,7 +1,7 @@
 /** `mintonce access --person`, and the sessions that may remain. */
 import { describe, expect, test } from 'vitest'
-import { toCsv } from '../../../../src/cli/access/export.ts'
-import { toTable } from '../../../../src/cli/access/table.ts'
+import { toCsv } from '../../../../cli/access/export.ts'
+import { toTable } from '../../../../cli/access/table.ts'
 import {
   AT,
   accountSet,

@@ -1,13 +1,13 @@
 import { readFileSync } from 'node:fs'
 import { expect, test } from 'vitest'
 import { parse } from 'yaml'
-import { checkAccountSet } from '../../../../src/cli/check/account-set.ts'
-import { readAccountSet } from '../../../../src/cli/check/account-set-manifest.ts'
-import { toEntry } from '../../../../src/cli/check/entry.ts'
-import { indexInput } from '../../../../src/cli/check/input.ts'
+import { checkAccountSet } from '../../../../cli/check/account-set.ts'
+import { readAccountSet } from '../../../../cli/check/account-set-manifest.ts'
+import { toEntry } from '../../../../cli/check/entry.ts'
+import { indexInput } from '../../../../cli/check/input.ts'
+import { ROTATION_STARTED_AT } from '../../../../controllers/databases/admin-secret/rotation.ts'
 import { toSentence } from '../../../../src/core/finding.ts'
 import type { Json } from '../../../../src/core/json.ts'
-import { ROTATION_STARTED_AT } from '../../../../src/databases/admin-secret/rotation.ts'
 
 const metadata = { name: 'admin', namespace: 'db' }
 const SECRET = { apiVersion: 'v1', kind: 'Secret', metadata, stringData: { password: 'x' } }

@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs'
 import { expect, test } from 'vitest'
 import { parse } from 'yaml'
-import { checkFiles } from '../../../../src/cli/check/check.ts'
+import { checkFiles } from '../../../../cli/check/check.ts'
 import { sampled } from '../../../sizes.ts'
 import { codeOf } from '../../../support/pages/code.ts'
 import { check } from '../../../support/processes/check.ts'

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
+import { readAccountSet } from '../../../../cli/check/account-set-manifest.ts'
 import { KINDS, type Schema } from '../../../../dev/reference/schemas.ts'
-import { readAccountSet } from '../../../../src/cli/check/account-set-manifest.ts'
 import { toSentence } from '../../../../src/core/finding.ts'
 import { ACCOUNT_SET_API_VERSION } from '../../../../src/k8s/crds/account-set.ts'
 import { sampled } from '../../../sizes.ts'

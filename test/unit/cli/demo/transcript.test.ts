@@ -1,7 +1,7 @@
 import { execFile } from 'node:child_process'
 import { promisify } from 'node:util'
 import { expect, test } from 'vitest'
-import { curlOf } from '../../../../src/cli/demo/transcript.ts'
+import { curlOf } from '../../../../cli/demo/transcript.ts'
 
 const run = promisify(execFile)
 

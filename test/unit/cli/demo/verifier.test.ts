@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { scramAccepts } from '../../../../src/cli/demo/verifier.ts'
+import { scramAccepts } from '../../../../cli/demo/verifier.ts'
 
 /** The keys for the exchange in RFC 7677, section 3: user "user", password "pencil". */
 const STORED_KEY = 'WG5d8oPm3OtcPnkdi4Uo7BkeZkBFzpcXkuLmtbsT4qY='

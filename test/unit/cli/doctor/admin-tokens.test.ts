@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
-import { checkAdminToken } from '../../../../src/cli/doctor/admin-tokens.ts'
-import { createClusterReader } from '../../../../src/cli/shared/cluster/reader.ts'
+import { checkAdminToken } from '../../../../cli/doctor/admin-tokens.ts'
+import { createClusterReader } from '../../../../cli/shared/cluster/reader.ts'
 import type { Anything } from '../../../support/kube.ts'
 import { ago, DAY } from './cluster.ts'
 

@@ -1,7 +1,7 @@
 /** A Kubernetes API for `doctor`, which serves a list of objects: the shipped manifests, as a healthy cluster has them. */
 import { readdir } from 'node:fs/promises'
-import { examine } from '../../../../src/cli/doctor/doctor.ts'
-import type { DirectServer } from '../../../../src/cli/doctor/server.ts'
+import { examine } from '../../../../cli/doctor/doctor.ts'
+import type { DirectServer } from '../../../../cli/doctor/server.ts'
 import { caCertificate, newKey, servingCertificate } from '../../../../src/node/certificates.ts'
 import type { Anything } from '../../../support/kube.ts'
 import { readObjects } from '../../../support/pages/page.ts'

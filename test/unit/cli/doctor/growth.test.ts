@@ -1,8 +1,8 @@
 /** `check` and `doctor` do work in proportion to their input. bench/rows/check.ts measures the time. */
 import { expect, test } from 'vitest'
-import { examine } from '../../../../src/cli/doctor/doctor.ts'
-import { readLive } from '../../../../src/cli/doctor/live.ts'
-import { createClusterReader } from '../../../../src/cli/shared/cluster/reader.ts'
+import { examine } from '../../../../cli/doctor/doctor.ts'
+import { readLive } from '../../../../cli/doctor/live.ts'
+import { createClusterReader } from '../../../../cli/shared/cluster/reader.ts'
 import { serveLists } from '../../../support/in-memory/listed-cluster.ts'
 import type { Anything } from '../../../support/kube.ts'
 import { checkObjects } from '../../../support/processes/check.ts'

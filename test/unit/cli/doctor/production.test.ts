@@ -1,6 +1,6 @@
 /** `doctor --production`, and the warning about obsolete bindings. Each case undoes one protection of a hardened cluster. */
 import { describe, expect, test } from 'vitest'
-import type { ReportedFinding } from '../../../../src/cli/doctor/finding.ts'
+import type { ReportedFinding } from '../../../../cli/doctor/finding.ts'
 import { ACCOUNT_SET_API_VERSION } from '../../../../src/k8s/crds/account-set.ts'
 import type { Anything } from '../../../support/kube.ts'
 import { readObjects } from '../../../support/pages/page.ts'

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { selectCluster } from '../../../../src/cli/doctor/select-cluster.ts'
+import { selectCluster } from '../../../../cli/doctor/select-cluster.ts'
 
 test('a remedy runs as the impersonated user', () => {
   const cluster = {

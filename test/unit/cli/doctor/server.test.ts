@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest'
-import type { DirectServer } from '../../../../src/cli/doctor/server.ts'
-import { ServerError } from '../../../../src/kubectl/server/error.ts'
-import type { Comparison } from '../../../../src/kubectl/server/same-cluster.ts'
-import { statusOf } from '../../kubectl/fake-kubectl.ts'
+import type { DirectServer } from '../../../../cli/doctor/server.ts'
+import { ServerError } from '../../../../cli/kubectl/server/error.ts'
+import type { Comparison } from '../../../../cli/kubectl/server/same-cluster.ts'
+import { statusOf } from '../kubectl/fake-kubectl.ts'
 import { createCluster } from './cluster.ts'
 
 const url = 'https://mintonce.example.org'

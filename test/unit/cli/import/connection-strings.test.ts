@@ -3,9 +3,9 @@ import { expect, test } from 'vitest'
 import {
   findConnectionStrings,
   parseConnectionString,
-} from '../../../../src/cli/import/evidence/connection-strings.ts'
-import { containsPassword } from '../../../../src/cli/import/evidence/escapes.ts'
-import { findPasswordValues, namesUser } from '../../../../src/cli/import/evidence/text.ts'
+} from '../../../../cli/import/evidence/connection-strings.ts'
+import { containsPassword } from '../../../../cli/import/evidence/escapes.ts'
+import { findPasswordValues, namesUser } from '../../../../cli/import/evidence/text.ts'
 import { seeded } from '../../../support/fuzz/http.ts'
 
 test.each([

@@ -1,9 +1,9 @@
 /** What a look at a server could have found, and a run of `import` with it. */
 
-import { decideForPostgresql } from '../../../../src/cli/import/postgresql/decide.ts'
-import type { PostgresqlFindings, Role } from '../../../../src/cli/import/postgresql/inspect.ts'
-import type { ImportServer } from '../../../../src/cli/import/server.ts'
-import type { ImportServices } from '../../../../src/cli/import/services.ts'
+import { decideForPostgresql } from '../../../../cli/import/postgresql/decide.ts'
+import type { PostgresqlFindings, Role } from '../../../../cli/import/postgresql/inspect.ts'
+import type { ImportServer } from '../../../../cli/import/server.ts'
+import type { ImportServices } from '../../../../cli/import/services.ts'
 import { parseManifests } from '../../../../src/k8s/node-yaml.ts'
 import {
   databaseService,

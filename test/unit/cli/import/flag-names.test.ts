@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
-import { inTermsOfFlags } from '../../../../src/cli/import/flag-names.ts'
-import { ExplainedError, fieldAt, joinSentences, message } from '../../../../src/core/message.ts'
+import { inTermsOfFlags } from '../../../../cli/import/flag-names.ts'
+import { ExplainedError, fieldAt, joinSentences, message } from '../../../../controllers/core/message.ts'
 
 test.each([
   ['server.host', '--host'],

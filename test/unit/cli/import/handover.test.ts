@@ -1,11 +1,15 @@
 /** handover.sql is complete, so that a DBA can review it. These tests keep it in sync with the operator's SQL. */
 import { expect, test } from 'vitest'
-import { writeHandover } from '../../../../src/cli/import/postgresql/handover.ts'
-import { HANDOVER_TEMPLATE } from '../../../../src/cli/import/postgresql/handover-template.ts'
-import { KINDS, MARKER_GRANT, PRIVILEGES } from '../../../../src/databases/postgresql/level-privileges.ts'
-import { viewsReaching } from '../../../../src/databases/postgresql/objects.ts'
-import { SAFE_SEARCH_PATH } from '../../../../src/databases/postgresql/printed-sql.ts'
-import { DEFINER_CODE } from '../../../../src/databases/postgresql/privileged-code.ts'
+import { writeHandover } from '../../../../cli/import/postgresql/handover.ts'
+import { HANDOVER_TEMPLATE } from '../../../../cli/import/postgresql/handover-template.ts'
+import {
+  KINDS,
+  MARKER_GRANT,
+  PRIVILEGES,
+} from '../../../../controllers/databases/postgresql/level-privileges.ts'
+import { viewsReaching } from '../../../../controllers/databases/postgresql/objects.ts'
+import { SAFE_SEARCH_PATH } from '../../../../controllers/databases/postgresql/printed-sql.ts'
+import { DEFINER_CODE } from '../../../../controllers/databases/postgresql/privileged-code.ts'
 
 const compact = (sql: string) => sql.replace(/\s+/g, ' ').trim()
 

@@ -1,11 +1,11 @@
 /** A MariaDB server with one application user, for the tests that need a plan but no real server. */
-import type { MysqlAccount } from '../../../../src/cli/import/mysql/accounts.ts'
-import type { Catalog } from '../../../../src/cli/import/mysql/catalog.ts'
-import { decideForMysql } from '../../../../src/cli/import/mysql/decide.ts'
-import { parseGrants } from '../../../../src/cli/import/mysql/grants.ts'
-import type { MysqlFindings } from '../../../../src/cli/import/mysql/inspect.ts'
-import type { Plan, Request } from '../../../../src/cli/import/plan.ts'
-import { PRIVILEGES } from '../../../../src/databases/mysql/names.ts'
+import type { MysqlAccount } from '../../../../cli/import/mysql/accounts.ts'
+import type { Catalog } from '../../../../cli/import/mysql/catalog.ts'
+import { decideForMysql } from '../../../../cli/import/mysql/decide.ts'
+import { parseGrants } from '../../../../cli/import/mysql/grants.ts'
+import type { MysqlFindings } from '../../../../cli/import/mysql/inspect.ts'
+import type { Plan, Request } from '../../../../cli/import/plan.ts'
+import { PRIVILEGES } from '../../../../controllers/databases/mysql/names.ts'
 
 export interface MysqlServer extends MysqlFindings {
   readonly account: MysqlAccount

@@ -1,13 +1,13 @@
 /** The parts of `import` for MySQL and MariaDB that need no server. The expected values were observed on real ones. */
 import { describe, expect, test } from 'vitest'
-import { formatGrant, parseGrants } from '../../../../src/cli/import/mysql/grants.ts'
+import { formatGrant, parseGrants } from '../../../../cli/import/mysql/grants.ts'
 import {
   findRemoteAccounts,
   findShadowingAccounts,
   matchAccounts,
-} from '../../../../src/cli/import/mysql/hosts.ts'
-import { matchesHost } from '../../../../src/cli/import/mysql/patterns.ts'
-import { toPrintable } from '../../../../src/cli/import/mysql/sql.ts'
+} from '../../../../cli/import/mysql/hosts.ts'
+import { matchesHost } from '../../../../cli/import/mysql/patterns.ts'
+import { toPrintable } from '../../../../cli/import/mysql/sql.ts'
 
 const MYSQL = { engine: 'mysql', resolvesNames: false } as const
 const MARIADB = { engine: 'mariadb', resolvesNames: false } as const

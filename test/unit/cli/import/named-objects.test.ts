@@ -1,6 +1,6 @@
 /** Which words of a configuration count as the name of a Secret or a ConfigMap. */
 import { expect, test } from 'vitest'
-import { findNamedObjects } from '../../../../src/cli/import/evidence/named-objects.ts'
+import { findNamedObjects } from '../../../../cli/import/evidence/named-objects.ts'
 
 const WHOLE = [{ name: 'db' }]
 const KEY = [{ name: 'db', key: 'password' }]

@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest'
-import { findPasswordManagers } from '../../../../src/cli/import/cluster/password-managers.ts'
-import { createClusterReader } from '../../../../src/cli/shared/cluster/reader.ts'
-import type { Endpoint } from '../../../../src/databases/endpoint.ts'
+import { findPasswordManagers } from '../../../../cli/import/cluster/password-managers.ts'
+import { createClusterReader } from '../../../../cli/shared/cluster/reader.ts'
+import type { Endpoint } from '../../../../controllers/databases/endpoint.ts'
 import { fetchOver } from '../../../support/in-memory/import-world.ts'
 import type { Anything } from '../../../support/kube.ts'
 

@@ -1,9 +1,9 @@
 /** Which server `import` connects to, and whether the cluster accepts what it writes. */
 import { describe, expect, test } from 'vitest'
-import { parseCommandLine } from '../../../../src/cli/command-line.ts'
-import { findServiceOf } from '../../../../src/cli/import/cluster/service.ts'
-import { createClusterReader } from '../../../../src/cli/shared/cluster/reader.ts'
-import { findRejections } from '../../../../src/cli/shared/manifests/crd/validate.ts'
+import { parseCommandLine } from '../../../../cli/command-line.ts'
+import { findServiceOf } from '../../../../cli/import/cluster/service.ts'
+import { createClusterReader } from '../../../../cli/shared/cluster/reader.ts'
+import { findRejections } from '../../../../cli/shared/manifests/crd/validate.ts'
 import {
   databaseService,
   deployment,

@@ -1,5 +1,5 @@
 import { expect, onTestFinished, test, vi } from 'vitest'
-import { startProgress } from '../../../../src/cli/run/progress.ts'
+import { startProgress } from '../../../../cli/run/progress.ts'
 
 test('progress appears on standard error only after five seconds, and only when it has changed', () => {
   vi.useFakeTimers()

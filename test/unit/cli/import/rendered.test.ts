@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { parseObjects } from '../../../../src/cli/import/helm/rendered.ts'
+import { parseObjects } from '../../../../cli/import/helm/rendered.ts'
 
 test('reads a rendered object that uses an anchor 120 times', () => {
   const [object] = parseObjects([`kind: Deployment\na: &a 1\nb: [${'*a, '.repeat(120)}]`])

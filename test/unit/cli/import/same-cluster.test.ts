@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { requireSameCluster } from '../../../../src/cli/import/finish/same-cluster.ts'
+import { requireSameCluster } from '../../../../cli/import/finish/same-cluster.ts'
 import type { Anything } from '../../../support/kube.ts'
 
 function check(is: string, read: object = { ok: true, value: {} }) {

@@ -1,9 +1,9 @@
 /** A cluster in memory in which an import has come as far as its last step. */
 import { expect } from 'vitest'
-import type { CheckPassword } from '../../../../src/cli/import/credentials.ts'
-import type { Sessions } from '../../../../src/cli/import/findings.ts'
-import type { Difference } from '../../../../src/cli/import/server.ts'
-import type { ImportServices } from '../../../../src/cli/import/services.ts'
+import type { CheckPassword } from '../../../../cli/import/credentials.ts'
+import type { Sessions } from '../../../../cli/import/findings.ts'
+import type { Difference } from '../../../../cli/import/server.ts'
+import type { ImportServices } from '../../../../cli/import/services.ts'
 import {
   deployment,
   fetchOver,

@@ -1,7 +1,7 @@
 /** What `verify` and `finish` make of the cluster's state. test/engines/import has the comparison of credentials. */
 import { appendFile, readFile } from 'node:fs/promises'
 import { describe, expect, test } from 'vitest'
-import { parseCommandLine } from '../../../../src/cli/command-line.ts'
+import { parseCommandLine } from '../../../../cli/command-line.ts'
 import { parseManifests } from '../../../../src/k8s/node-yaml.ts'
 import { deployment, secret, toEnv } from '../../../support/in-memory/import-world.ts'
 import { HOST, importWith, loggedInAs, PASSWORD, postgresql } from './findings.ts'

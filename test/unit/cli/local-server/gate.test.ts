@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { createGate } from '../../../../src/cli/local-server/gate.ts'
+import { createGate } from '../../../../cli/local-server/gate.ts'
 
 function openGate() {
   const passed: string[] = []

@@ -1,11 +1,11 @@
 import { expect, test } from 'vitest'
-import { createRelay } from '../../../../src/cli/local-server/relay.ts'
+import { createRelay } from '../../../../cli/local-server/relay.ts'
 import type { Fetch } from '../../../../src/core/deps.ts'
 import { BLOCK_SELECTOR, DELIVERY_API } from '../../../../src/core/web-ui.ts'
 import type { ReadBody } from '../../../../src/handlers/context.ts'
 import { KUBE_ORIGIN } from '../../../../src/k8s/send.ts'
 import { createApi } from '../../../../src/ui/api.ts'
-import { credential } from '../../ui/credential.ts'
+import { credential } from '../../src/ui/credential.ts'
 
 const GROUP = 'passwords.example.org'
 const ORIGIN = 'http://127.0.0.1:4000'

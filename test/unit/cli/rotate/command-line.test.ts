@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest'
-import { parseCommandLine } from '../../../../src/cli/command-line.ts'
+import { parseCommandLine } from '../../../../cli/command-line.ts'
 
 describe('the command line', () => {
   const parse = (line: string) => parseCommandLine(`rotate ${line}`.trim().split(' '))

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest'
-import { judgeProgress } from '../../../../src/cli/rotate/progress.ts'
+import { judgeProgress } from '../../../../cli/rotate/progress.ts'
 import type { Anything } from '../../../support/kube.ts'
 
 const down = (name: string, wasServing = true) => ({

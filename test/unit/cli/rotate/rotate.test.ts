@@ -1,7 +1,7 @@
 /** `mintonce rotate`, beside the real helper and the real function. `test/control-plane/leak.test.ts` adds real servers. */
 
 import { describe, expect, test } from 'vitest'
-import { CallError } from '../../../../src/k8s/client/call-error.ts'
+import { CallError } from '../../../../controllers/k8s/call-error.ts'
 import type { Secret } from '../../../../src/k8s/objects.ts'
 import { LOOP_STEP } from '../../../sizes.ts'
 import type { Anything } from '../../../support/kube.ts'

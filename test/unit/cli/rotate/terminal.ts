@@ -1,6 +1,6 @@
 /** Runs `mintonce rotate` beside the simulated Login controller. */
-import { type RotateOptions, rotate } from '../../../../src/cli/rotate/rotate.ts'
-import type { RotateServices } from '../../../../src/cli/rotate/services.ts'
+import { type RotateOptions, rotate } from '../../../../cli/rotate/rotate.ts'
+import type { RotateServices } from '../../../../cli/rotate/services.ts'
 import type { Anything } from '../../../support/kube.ts'
 import { SimulatedController } from '../../controllers/logins/simulation/controller.ts'
 import { type Setup, World } from '../../controllers/logins/simulation/world.ts'

@@ -1,8 +1,8 @@
 import { mkdir, writeFile } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
 import { expect, test } from 'vitest'
-import { readFiles } from '../../../../src/cli/shared/manifests/files.ts'
-import { searchFolders } from '../../../../src/cli/shared/manifests/folders.ts'
+import { readFiles } from '../../../../cli/shared/manifests/files.ts'
+import { searchFolders } from '../../../../cli/shared/manifests/folders.ts'
 import { temporaryFolder } from '../../../support/network/loopback.ts'
 
 test('finds the manifests in a folder and below it', async () => {

@@ -3,8 +3,8 @@ import { afterEach, beforeEach, expect, onTestFinished, test, vi } from 'vitest'
 import {
   type LoginControllerOptions,
   startLoginController,
-} from '../../../../src/controllers/logins/controller.ts'
-import * as reconciler from '../../../../src/controllers/logins/reconcile/reconcile.ts'
+} from '../../../../controllers/logins/controller.ts'
+import * as reconciler from '../../../../controllers/logins/reconcile/reconcile.ts'
 import type { Anything } from '../../../support/kube.ts'
 
 beforeEach(() => void vi.useFakeTimers())

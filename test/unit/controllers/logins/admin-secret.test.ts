@@ -1,7 +1,7 @@
 /** A Login whose Secret is the admin Secret of an AccountSet. */
 import { expect, test } from 'vitest'
-import { createCluster } from '../../../../src/controllers/logins/cluster.ts'
-import { LOGIN_LABEL } from '../../../../src/controllers/logins/secret/secret.ts'
+import { createCluster } from '../../../../controllers/logins/cluster.ts'
+import { LOGIN_LABEL } from '../../../../controllers/logins/secret/secret.ts'
 import { encodeData } from '../../../../src/core/text.ts'
 import { foreignSecret, type Given, minted, planFor, SILENT, statusOf, summarize, unused } from './planner.ts'
 

@@ -6,12 +6,12 @@ import {
   isPod,
   isRestartable,
   kubectlName,
-} from '../../../../src/controllers/logins/consumers/consumers.ts'
-import { createConsumerLists } from '../../../../src/controllers/logins/consumers/lists.ts'
-import { describeOldPods } from '../../../../src/controllers/logins/consumers/old-pods.ts'
-import { chooseRestartTimes } from '../../../../src/controllers/logins/consumers/restart-at.ts'
-import { findObstacles } from '../../../../src/controllers/logins/obstacles/obstacles.ts'
-import { lacksRestart } from '../../../../src/controllers/logins/reconcile/rollout-watch.ts'
+} from '../../../../controllers/logins/consumers/consumers.ts'
+import { createConsumerLists } from '../../../../controllers/logins/consumers/lists.ts'
+import { describeOldPods } from '../../../../controllers/logins/consumers/old-pods.ts'
+import { chooseRestartTimes } from '../../../../controllers/logins/consumers/restart-at.ts'
+import { findObstacles } from '../../../../controllers/logins/obstacles/obstacles.ts'
+import { lacksRestart } from '../../../../controllers/logins/reconcile/rollout-watch.ts'
 import { toSentence } from '../../../../src/core/finding.ts'
 import { toTimestamp } from '../../../../src/core/text.ts'
 import type { Anything } from '../../../support/kube.ts'

@@ -1,8 +1,8 @@
 /** The key `ca.crt` of a Login's Secret, and the TLS options of its URIs. */
 import { describe, expect, test } from 'vitest'
-import { outOfReach } from '../../../../src/controllers/logins/accounts.ts'
-import type { LoginStep } from '../../../../src/controllers/logins/plan/step.ts'
-import { readClaim, withClaim } from '../../../../src/controllers/logins/secret/secret.ts'
+import { outOfReach } from '../../../../controllers/logins/accounts.ts'
+import type { LoginStep } from '../../../../controllers/logins/plan/step.ts'
+import { readClaim, withClaim } from '../../../../controllers/logins/secret/secret.ts'
 import type { Secret } from '../../../../src/k8s/objects.ts'
 import type { Anything } from '../../../support/kube.ts'
 import {

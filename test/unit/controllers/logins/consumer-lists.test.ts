@@ -1,7 +1,7 @@
 import { afterEach, beforeEach, describe, expect, onTestFinished, test, vi } from 'vitest'
-import { toConsumers } from '../../../../src/controllers/logins/consumers/consumers.ts'
-import { createConsumerLists } from '../../../../src/controllers/logins/consumers/lists.ts'
-import { CallError } from '../../../../src/k8s/client/call-error.ts'
+import { CallError } from '../../../../controllers/k8s/call-error.ts'
+import { toConsumers } from '../../../../controllers/logins/consumers/consumers.ts'
+import { createConsumerLists } from '../../../../controllers/logins/consumers/lists.ts'
 import { ownedBy } from './consumers.ts'
 import { createPagedApi, times } from './paged-api.ts'
 

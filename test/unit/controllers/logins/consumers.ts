@@ -1,5 +1,5 @@
 /** Manifests for the tests of readers. They go through `toConsumers`, as the API server's objects do. */
-import { type Consumer, toConsumers } from '../../../../src/controllers/logins/consumers/consumers.ts'
+import { type Consumer, toConsumers } from '../../../../controllers/logins/consumers/consumers.ts'
 import type { Anything } from '../../../support/kube.ts'
 
 export const variable = (key: string) => ({ name: key, valueFrom: { secretKeyRef: { name: 'orders', key } } })

@@ -5,10 +5,10 @@ import {
   type LoginControllerOptions,
   runOnce,
   startLoginController,
-} from '../../../../src/controllers/logins/controller.ts'
-import * as reconciler from '../../../../src/controllers/logins/reconcile/reconcile.ts'
-import type { Memory } from '../../../../src/controllers/logins/reconcile/services.ts'
-import type { State } from '../../../../src/controllers/logins/status.ts'
+} from '../../../../controllers/logins/controller.ts'
+import * as reconciler from '../../../../controllers/logins/reconcile/reconcile.ts'
+import type { Memory } from '../../../../controllers/logins/reconcile/services.ts'
+import type { State } from '../../../../controllers/logins/status.ts'
 import { sleep } from '../../../../src/core/time-limit.ts'
 import { createPagedApi, times } from './paged-api.ts'
 

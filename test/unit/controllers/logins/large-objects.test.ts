@@ -1,6 +1,6 @@
 import { afterEach, beforeEach, expect, test, vi } from 'vitest'
-import type { LoginCluster } from '../../../../src/controllers/logins/cluster.ts'
-import { createLargeObjectLimiter } from '../../../../src/controllers/logins/reconcile/large-objects.ts'
+import type { LoginCluster } from '../../../../controllers/logins/cluster.ts'
+import { createLargeObjectLimiter } from '../../../../controllers/logins/reconcile/large-objects.ts'
 import { sleep } from '../../../../src/core/time-limit.ts'
 import { times } from './paged-api.ts'
 

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
-import { summarize } from '../../../../src/controllers/logins/login-summary.ts'
-import { createLoginMetrics } from '../../../../src/controllers/logins/metrics.ts'
+import { summarize } from '../../../../controllers/logins/login-summary.ts'
+import { createLoginMetrics } from '../../../../controllers/logins/metrics.ts'
 import type { Login, LoginCondition, LoginSpec } from '../../../../src/k8s/crds/login.ts'
 import { times } from './paged-api.ts'
 

@@ -1,12 +1,12 @@
 /** What keeps a rotation from finishing. Unless a row says otherwise, two PostgreSQL accounts take turns. */
 
 import { describe, expect, test } from 'vitest'
-import { toConsumers } from '../../../../src/controllers/logins/consumers/consumers.ts'
-import { OBSTACLE_REASONS } from '../../../../src/controllers/logins/obstacles/obstacle.ts'
-import { findObstacles } from '../../../../src/controllers/logins/obstacles/obstacles.ts'
-import type { RotationSetup } from '../../../../src/controllers/logins/obstacles/setup.ts'
+import { SERVERS } from '../../../../controllers/databases/index.ts'
+import { toConsumers } from '../../../../controllers/logins/consumers/consumers.ts'
+import { OBSTACLE_REASONS } from '../../../../controllers/logins/obstacles/obstacle.ts'
+import { findObstacles } from '../../../../controllers/logins/obstacles/obstacles.ts'
+import type { RotationSetup } from '../../../../controllers/logins/obstacles/setup.ts'
 import { toSentence } from '../../../../src/core/finding.ts'
-import { SERVERS } from '../../../../src/databases/index.ts'
 import { consumer, ownedBy, TAKES_ALL, takes, variable } from './consumers.ts'
 
 const accountsOf = (format: string | undefined, ...names: string[]) => ({

@@ -1,7 +1,7 @@
 /** Each cause of a wait has its own remedy. The node's tests follow them. */
 import { expect, test } from 'vitest'
-import type { Consumer } from '../../../../src/controllers/logins/consumers/consumers.ts'
-import { describeOldPods } from '../../../../src/controllers/logins/consumers/old-pods.ts'
+import type { Consumer } from '../../../../controllers/logins/consumers/consumers.ts'
+import { describeOldPods } from '../../../../controllers/logins/consumers/old-pods.ts'
 import { consumer, ownedBy, TAKES_ALL } from './consumers.ts'
 
 const pod = (metadata: object, status?: object) =>

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
 import { parse } from 'yaml'
-import { fill } from '../../../../src/controllers/logins/secret/placeholders.ts'
+import { fill } from '../../../../controllers/logins/secret/placeholders.ts'
 import { codeOf } from '../../../support/pages/code.ts'
 
 const PAIR = { username: '{host}@', password: 'hunter2' }

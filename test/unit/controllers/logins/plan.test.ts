@@ -1,15 +1,15 @@
 /** What the planner does in each state. Unless a row says otherwise, the Secret holds the password a1, and b is idle. */
 import { describe, expect, test } from 'vitest'
-import { type LoginAccount, outOfReach } from '../../../../src/controllers/logins/accounts.ts'
-import type { Consumer, WorkloadPod } from '../../../../src/controllers/logins/consumers/consumers.ts'
+import { type LoginAccount, outOfReach } from '../../../../controllers/logins/accounts.ts'
+import type { Consumer, WorkloadPod } from '../../../../controllers/logins/consumers/consumers.ts'
 import {
   LOGIN_LABEL,
   readClaim,
   readDelivery,
   readUserCredentials,
   withClaim,
-} from '../../../../src/controllers/logins/secret/secret.ts'
-import { REASONS } from '../../../../src/controllers/logins/status.ts'
+} from '../../../../controllers/logins/secret/secret.ts'
+import { REASONS } from '../../../../controllers/logins/status.ts'
 import { encodeData, toTimestamp } from '../../../../src/core/text.ts'
 import type { Secret } from '../../../../src/k8s/objects.ts'
 import {

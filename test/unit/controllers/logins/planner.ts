@@ -1,19 +1,19 @@
 /** Builds the planner's input for its tests, and summarizes the step that it returns. */
-import type { LoginAccount } from '../../../../src/controllers/logins/accounts.ts'
+import type { LoginAccount } from '../../../../controllers/logins/accounts.ts'
 import {
   type Consumer,
   kubectlName,
   restartAnnotation,
-} from '../../../../src/controllers/logins/consumers/consumers.ts'
-import { plan } from '../../../../src/controllers/logins/plan/plan.ts'
-import type { LoginStep, ObservedState } from '../../../../src/controllers/logins/plan/step.ts'
+} from '../../../../controllers/logins/consumers/consumers.ts'
+import { plan } from '../../../../controllers/logins/plan/plan.ts'
+import type { LoginStep, ObservedState } from '../../../../controllers/logins/plan/step.ts'
 import {
   type Delivery,
   readClaim,
   readDelivery,
   render,
   withClaim,
-} from '../../../../src/controllers/logins/secret/secret.ts'
+} from '../../../../controllers/logins/secret/secret.ts'
 import { toTimestamp } from '../../../../src/core/text.ts'
 import { fullName, type Login, type LoginSpec, type LoginStatus } from '../../../../src/k8s/crds/login.ts'
 import type { ObjectMeta, Secret } from '../../../../src/k8s/objects.ts'

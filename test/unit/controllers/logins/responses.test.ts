@@ -1,8 +1,8 @@
 import { expect, onTestFinished, test, vi } from 'vitest'
-import { createCluster } from '../../../../src/controllers/logins/cluster.ts'
+import { readList } from '../../../../controllers/k8s/lists.ts'
+import { readObject } from '../../../../controllers/k8s/responses.ts'
+import { createCluster } from '../../../../controllers/logins/cluster.ts'
 import { nextTurn } from '../../../../src/core/time-limit.ts'
-import { readList } from '../../../../src/k8s/client/lists.ts'
-import { readObject } from '../../../../src/k8s/client/responses.ts'
 import { createPagedApi, streamed, times } from './paged-api.ts'
 
 const MB = 1_000_000

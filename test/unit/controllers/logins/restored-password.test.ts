@@ -1,7 +1,7 @@
 /** What a repair does after a restore has brought back a1. The status knows that b1 replaced it. */
 import { expect, test } from 'vitest'
-import type { Consumer } from '../../../../src/controllers/logins/consumers/consumers.ts'
-import { withClaim } from '../../../../src/controllers/logins/secret/secret.ts'
+import type { Consumer } from '../../../../controllers/logins/consumers/consumers.ts'
+import { withClaim } from '../../../../controllers/logins/secret/secret.ts'
 import { toTimestamp } from '../../../../src/core/text.ts'
 import {
   claimed,

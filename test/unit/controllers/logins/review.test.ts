@@ -1,7 +1,7 @@
 /** The conditions Rotatable and Degraded, through the real pass. */
 import { expect, test } from 'vitest'
-import type { Consumer } from '../../../../src/controllers/logins/consumers/consumers.ts'
-import { CallError } from '../../../../src/k8s/client/call-error.ts'
+import { CallError } from '../../../../controllers/k8s/call-error.ts'
+import type { Consumer } from '../../../../controllers/logins/consumers/consumers.ts'
 import { findCondition, readyCondition } from '../../../../src/k8s/crds/login.ts'
 import { SimulatedController } from './simulation/controller.ts'
 import { World } from './simulation/world.ts'

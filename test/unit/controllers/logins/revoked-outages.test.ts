@@ -1,7 +1,7 @@
 /** Which changes to the consumers of a revoked Login trigger a reconciliation. */
 import { afterEach, beforeEach, expect, onTestFinished, test, vi } from 'vitest'
-import type { Consumer } from '../../../../src/controllers/logins/consumers/consumers.ts'
-import { pollRevokedOutages } from '../../../../src/controllers/logins/health/revoked-outages.ts'
+import type { Consumer } from '../../../../controllers/logins/consumers/consumers.ts'
+import { pollRevokedOutages } from '../../../../controllers/logins/health/revoked-outages.ts'
 import type { Anything } from '../../../support/kube.ts'
 import { consumer, observedFor, statusOf } from './planner.ts'
 

@@ -1,6 +1,6 @@
 /** Which revocations stop a Login, after a restore and during a delivery. The last delivery is a1. */
 import { describe, expect, test } from 'vitest'
-import { readClaim, readDelivery, withClaim } from '../../../../src/controllers/logins/secret/secret.ts'
+import { readClaim, readDelivery, withClaim } from '../../../../controllers/logins/secret/secret.ts'
 import type { Secret } from '../../../../src/k8s/objects.ts'
 import {
   claimed,

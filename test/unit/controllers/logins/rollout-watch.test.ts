@@ -1,7 +1,7 @@
 /** A rotation in a namespace that the helper watches. The real pass runs on the simulation's world. */
 import { expect, test, vi } from 'vitest'
-import { hasReached } from '../../../../src/controllers/logins/consumers/watches.ts'
-import { findRolloutConsumers } from '../../../../src/controllers/logins/reconcile/rollout-watch.ts'
+import { hasReached } from '../../../../controllers/logins/consumers/watches.ts'
+import { findRolloutConsumers } from '../../../../controllers/logins/reconcile/rollout-watch.ts'
 import type { Anything } from '../../../support/kube.ts'
 import { Run } from './simulation/run.ts'
 

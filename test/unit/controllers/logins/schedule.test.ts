@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { findScheduleProblem, nextScheduled } from '../../../../src/controllers/logins/schedule.ts'
+import { findScheduleProblem, nextScheduled } from '../../../../controllers/logins/schedule.ts'
 
 const next = (schedule: string, since: string, timeZone?: string) =>
   new Date(nextScheduled({ schedule, ...(timeZone && { timeZone }) }, Date.parse(since)) ?? 0).toISOString()

@@ -1,7 +1,7 @@
 /** How the planner applies `spec.rotation.sessionTimeoutSeconds`. The account a is the old one, and has a session. */
 import { expect, test } from 'vitest'
-import type { LoginAccount } from '../../../../src/controllers/logins/accounts.ts'
-import type { LoginStep } from '../../../../src/controllers/logins/plan/step.ts'
+import type { LoginAccount } from '../../../../controllers/logins/accounts.ts'
+import type { LoginStep } from '../../../../controllers/logins/plan/step.ts'
 import type { Secret } from '../../../../src/k8s/objects.ts'
 import {
   consumer,

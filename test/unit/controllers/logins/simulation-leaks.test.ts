@@ -3,7 +3,7 @@
  * and an administrator locks the application out.
  */
 import { test } from 'vitest'
-import { readClaim, readDelivery } from '../../../../src/controllers/logins/secret/secret.ts'
+import { readClaim, readDelivery } from '../../../../controllers/logins/secret/secret.ts'
 import { readyCondition, rotationRequest } from '../../../../src/k8s/crds/login.ts'
 import { sized } from '../../../support/soak.ts'
 import {

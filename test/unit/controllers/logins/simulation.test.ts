@@ -3,7 +3,7 @@
  * write is checked against `simulation/promises.ts`, and each test adds the promises for its situation.
  */
 import { expect, test } from 'vitest'
-import { LOGIN_LABEL } from '../../../../src/controllers/logins/secret/secret.ts'
+import { LOGIN_LABEL } from '../../../../controllers/logins/secret/secret.ts'
 import { readyCondition } from '../../../../src/k8s/crds/login.ts'
 import { sized } from '../../../support/soak.ts'
 import { foreignSecret } from './planner.ts'

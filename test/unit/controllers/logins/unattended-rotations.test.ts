@@ -1,7 +1,7 @@
 /** The rotations that the controller starts by itself: what blocks them, and the one that follows a restore. */
 import { describe, expect, test } from 'vitest'
-import { judgeNextRotation } from '../../../../src/controllers/logins/obstacles/review.ts'
-import { type Delivery, readDelivery, withClaim } from '../../../../src/controllers/logins/secret/secret.ts'
+import { judgeNextRotation } from '../../../../controllers/logins/obstacles/review.ts'
+import { type Delivery, readDelivery, withClaim } from '../../../../controllers/logins/secret/secret.ts'
 import { toTimestamp } from '../../../../src/core/text.ts'
 import {
   consumer,

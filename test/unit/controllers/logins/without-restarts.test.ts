@@ -1,7 +1,7 @@
 /** With `restart: false`: the pods for which the old password outlasts the overlap. */
 import { expect, test } from 'vitest'
-import { PASSWORD_MANAGER } from '../../../../src/controllers/logins/consumers/old-pods.ts'
-import type { SecretRead } from '../../../../src/controllers/logins/consumers/reads.ts'
+import { PASSWORD_MANAGER } from '../../../../controllers/logins/consumers/old-pods.ts'
+import type { SecretRead } from '../../../../controllers/logins/consumers/reads.ts'
 import { toTimestamp } from '../../../../src/core/text.ts'
 import {
   consumer,

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { createMetricsApp } from '../../../../src/controllers/operator/metrics.ts'
+import { createMetricsApp } from '../../../../controllers/operator/metrics.ts'
 import { readyWorld } from '../../../support/in-memory/operator-world.ts'
 
 test("counts a removed account until its Login's password is revoked", async () => {

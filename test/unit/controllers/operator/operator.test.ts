@@ -1,11 +1,11 @@
 /** When the operator makes passes, and what its metrics say. The clock is not real. */
 import { afterEach, beforeEach, describe, expect, onTestFinished, test, vi } from 'vitest'
-import { openDatabase } from '../../../../src/controllers/operator/connections/open-database.ts'
-import type { OperatorCluster } from '../../../../src/controllers/operator/kubernetes/cluster.ts'
-import { createMetricsApp } from '../../../../src/controllers/operator/metrics.ts'
-import { startOperator } from '../../../../src/controllers/operator/operator.ts'
+import { WrongPassword } from '../../../../controllers/databases/errors.ts'
+import { openDatabase } from '../../../../controllers/operator/connections/open-database.ts'
+import type { OperatorCluster } from '../../../../controllers/operator/kubernetes/cluster.ts'
+import { createMetricsApp } from '../../../../controllers/operator/metrics.ts'
+import { startOperator } from '../../../../controllers/operator/operator.ts'
 import { toTimestamp } from '../../../../src/core/text.ts'
-import { WrongPassword } from '../../../../src/databases/errors.ts'
 import {
   createWorld,
   JANE,

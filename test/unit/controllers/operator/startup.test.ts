@@ -1,6 +1,6 @@
 /** What the operator does while the API server rejects its watch on Secrets. The clock is not real. */
 import { afterEach, beforeEach, expect, onTestFinished, test, vi } from 'vitest'
-import { startOperator } from '../../../../src/controllers/operator/operator.ts'
+import { startOperator } from '../../../../controllers/operator/operator.ts'
 import { JANE, readyWorld } from '../../../support/in-memory/operator-world.ts'
 
 beforeEach(() => void vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout', 'Date'] }))

@@ -2,7 +2,7 @@ import { once } from 'node:events'
 import { createServer, type ServerResponse } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { expect, onTestFinished, test, vi } from 'vitest'
-import { startInformer } from '../../../../src/controllers/runtime/informer.ts'
+import { startInformer } from '../../../../controllers/runtime/informer.ts'
 import { createHttpsClient } from '../../../../src/k8s/node-https.ts'
 
 const object = (name: string, resourceVersion = '1', namespace = 'shop') => ({

@@ -1,5 +1,5 @@
 import { afterEach, beforeEach, expect, test, vi } from 'vitest'
-import { createQueue } from '../../../../src/controllers/runtime/queue.ts'
+import { createQueue } from '../../../../controllers/runtime/queue.ts'
 
 beforeEach(() => void vi.useFakeTimers())
 afterEach(() => void vi.useRealTimers())

@@ -1,6 +1,6 @@
 /** What must hold for every row of the table, because `import` applies its values to live releases. */
 import { describe, expect, test } from 'vitest'
-import { CHARTS } from '../../../../../src/cli/shared/charts/charts.ts'
+import { CHARTS } from '../../../../../cli/shared/charts/charts.ts'
 import { isObject } from '../../../../../src/core/json.ts'
 
 const recipes = CHARTS.flatMap(({ title, recipe, savedPassword }) =>

@@ -1,8 +1,8 @@
 /** `check` understands all that the shipped CRDs say. test/control-plane/check-agrees.test.ts compares it with an API server. */
 import { expect, test } from 'vitest'
-import { explainPattern } from '../../../../../src/cli/shared/manifests/crd/patterns.ts'
-import { findBrokenRules } from '../../../../../src/cli/shared/manifests/crd/rules.ts'
-import { SCHEMAS } from '../../../../../src/cli/shared/manifests/crd/shipped.ts'
+import { explainPattern } from '../../../../../cli/shared/manifests/crd/patterns.ts'
+import { findBrokenRules } from '../../../../../cli/shared/manifests/crd/rules.ts'
+import { SCHEMAS } from '../../../../../cli/shared/manifests/crd/shipped.ts'
 import type { Anything } from '../../../../support/kube.ts'
 
 /** Every part of a schema, with its path. */

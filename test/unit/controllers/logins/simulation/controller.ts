@@ -1,13 +1,13 @@
 /** A helper process that runs the real pass. Each of its calls waits until the test lets it through. */
 import { setImmediate } from 'node:timers/promises'
-import type { Answer, Minted } from '../../../../../src/client/client.ts'
+import { CallError } from '../../../../../controllers/k8s/call-error.ts'
 import {
   type LoginServices,
   type Memory,
   reconcileLogin,
-} from '../../../../../src/controllers/logins/reconcile/reconcile.ts'
-import type { State } from '../../../../../src/controllers/logins/status.ts'
-import { CallError } from '../../../../../src/k8s/client/call-error.ts'
+} from '../../../../../controllers/logins/reconcile/reconcile.ts'
+import type { State } from '../../../../../controllers/logins/status.ts'
+import type { Answer, Minted } from '../../../../../src/client/client.ts'
 import type { Anything } from '../../../../support/kube.ts'
 import { promise, watchWrite } from './promises.ts'
 import type { World } from './world.ts'

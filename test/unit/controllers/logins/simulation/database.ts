@@ -1,12 +1,13 @@
 /** The accounts: the real function over the sandbox, and a model of the engine that applies what the function stores. */
+
+import { createSandbox } from '../../../../../cli/sandbox/sandbox.ts'
+import type { UserCredentials } from '../../../../../controllers/logins/secret/user-credentials.ts'
 import { createApp } from '../../../../../src/app.ts'
 import { type Answer, type Credential, createClient } from '../../../../../src/client/client.ts'
 import { readConfig } from '../../../../../src/config/config.ts'
-import type { UserCredentials } from '../../../../../src/controllers/logins/secret/user-credentials.ts'
 import { type Deps, noMetrics } from '../../../../../src/core/deps.ts'
 import type { Name } from '../../../../../src/k8s/crds/login.ts'
 import { sendOver } from '../../../../../src/k8s/send.ts'
-import { createSandbox } from '../../../../../src/sandbox/sandbox.ts'
 import { createServices } from '../../../../../src/services.ts'
 import { adminOf, decode } from '../../../../support/kube.ts'
 import { accepts } from '../../../../support/passwords/verify.ts'

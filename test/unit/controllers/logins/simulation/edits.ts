@@ -1,6 +1,6 @@
 /** What people and other controllers do to a Login while the helpers work. */
 
-import { readDelivery } from '../../../../../src/controllers/logins/secret/secret.ts'
+import { readDelivery } from '../../../../../controllers/logins/secret/secret.ts'
 import { encodeData } from '../../../../../src/core/text.ts'
 import type { Random } from '../../../../support/fuzz/http.ts'
 import type { World } from './world.ts'

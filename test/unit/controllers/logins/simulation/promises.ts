@@ -1,6 +1,6 @@
 /** What a Login promises at every moment, and what it promises once it is ready. */
 
-import { LOGIN_LABEL, readDelivery } from '../../../../../src/controllers/logins/secret/secret.ts'
+import { LOGIN_LABEL, readDelivery } from '../../../../../controllers/logins/secret/secret.ts'
 import { decodeData } from '../../../../../src/core/text.ts'
 import { readyCondition, rotationRequest } from '../../../../../src/k8s/crds/login.ts'
 import type { World } from './world.ts'

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { Line, type Ticket } from '../../../../../src/controllers/operator/connections/line.ts'
+import { Line, type Ticket } from '../../../../../controllers/operator/connections/line.ts'
 
 /** Serves the tickets, which have joined the line in this order. */
 function serveAll(tickets: Record<string, Partial<Ticket>>): readonly string[] {

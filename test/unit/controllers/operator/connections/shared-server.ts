@@ -1,11 +1,11 @@
 /** Several AccountSets with one pool, on a server in memory whose logins a test controls. It needs fake timers. */
 import { vi } from 'vitest'
-import { openDatabase } from '../../../../../src/controllers/operator/connections/open-database.ts'
+import type { ReconcileOptions } from '../../../../../controllers/databases/database.ts'
+import type { DesiredPassword } from '../../../../../controllers/databases/desired-user.ts'
+import type { Endpoint } from '../../../../../controllers/databases/endpoint.ts'
+import { NoFreeConnection, WrongPassword } from '../../../../../controllers/databases/errors.ts'
+import { openDatabase } from '../../../../../controllers/operator/connections/open-database.ts'
 import { sleep } from '../../../../../src/core/time-limit.ts'
-import type { ReconcileOptions } from '../../../../../src/databases/database.ts'
-import type { DesiredPassword } from '../../../../../src/databases/desired-user.ts'
-import type { Endpoint } from '../../../../../src/databases/endpoint.ts'
-import { NoFreeConnection, WrongPassword } from '../../../../../src/databases/errors.ts'
 import type { Anything } from '../../../../support/kube.ts'
 import { type MemoryConnection, poolOf, serverInMemory } from '../server.ts'
 

@@ -1,21 +1,21 @@
 /** When the operator prepares a database, and what a user has meanwhile. test/engines/account-sets has the SQL. */
 import { describe, expect, onTestFinished, test } from 'vitest'
-import { openDatabase } from '../../../../../src/controllers/operator/connections/open-database.ts'
-import { RECHECK_INTERVAL_MS } from '../../../../../src/controllers/operator/converge/preparation.ts'
 import {
   type FoundAccess,
   Interrupted,
   type LevelReports,
   OWN_DATABASES,
-} from '../../../../../src/databases/access.ts'
-import type { ReconcileOptions } from '../../../../../src/databases/database.ts'
-import type { DesiredUser } from '../../../../../src/databases/desired-user.ts'
-import type { Endpoint } from '../../../../../src/databases/endpoint.ts'
-import { Outage, Rejection, WrongPassword } from '../../../../../src/databases/errors.ts'
-import type { FoundUser } from '../../../../../src/databases/found-user.ts'
-import { roleNameOf } from '../../../../../src/databases/level-role-names.ts'
-import { readMarker, writeDatabaseMarker } from '../../../../../src/databases/ownership-marker.ts'
-import type { Converged } from '../../../../../src/databases/results.ts'
+} from '../../../../../controllers/databases/access.ts'
+import type { ReconcileOptions } from '../../../../../controllers/databases/database.ts'
+import type { DesiredUser } from '../../../../../controllers/databases/desired-user.ts'
+import type { Endpoint } from '../../../../../controllers/databases/endpoint.ts'
+import { Outage, Rejection, WrongPassword } from '../../../../../controllers/databases/errors.ts'
+import type { FoundUser } from '../../../../../controllers/databases/found-user.ts'
+import { roleNameOf } from '../../../../../controllers/databases/level-role-names.ts'
+import { readMarker, writeDatabaseMarker } from '../../../../../controllers/databases/ownership-marker.ts'
+import type { Converged } from '../../../../../controllers/databases/results.ts'
+import { openDatabase } from '../../../../../controllers/operator/connections/open-database.ts'
+import { RECHECK_INTERVAL_MS } from '../../../../../controllers/operator/converge/preparation.ts'
 import { readText } from '../../../../support/pages/page.ts'
 import { OWNER, poolOf, serverInMemory } from '../server.ts'
 

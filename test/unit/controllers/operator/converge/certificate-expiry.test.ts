@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest'
-import { createCertificateCheck } from '../../../../../src/controllers/operator/converge/certificate-expiry.ts'
+import type { ClientTrust } from '../../../../../controllers/databases/database.ts'
+import type { Endpoint } from '../../../../../controllers/databases/endpoint.ts'
+import { createCertificateCheck } from '../../../../../controllers/operator/converge/certificate-expiry.ts'
 import { certificatesAmong } from '../../../../../src/core/pem.ts'
-import type { ClientTrust } from '../../../../../src/databases/database.ts'
-import type { Endpoint } from '../../../../../src/databases/endpoint.ts'
 import { DAY_MS, issueDated } from '../../../../support/databases/dated-certificates.ts'
 import { temporaryFolder } from '../../../../support/network/loopback.ts'
 

@@ -1,11 +1,11 @@
 /** How a sweep treats blocked users and slow answers, with a server in memory and a clock that the test moves. */
 import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest'
-import { openDatabase } from '../../../../../src/controllers/operator/connections/open-database.ts'
-import { terminateOnHost } from '../../../../../src/controllers/operator/converge/sessions.ts'
+import type { Peer } from '../../../../../controllers/databases/connection.ts'
+import type { ReconcileOptions } from '../../../../../controllers/databases/database.ts'
+import { Blocked } from '../../../../../controllers/databases/errors.ts'
+import { openDatabase } from '../../../../../controllers/operator/connections/open-database.ts'
+import { terminateOnHost } from '../../../../../controllers/operator/converge/sessions.ts'
 import { sleep } from '../../../../../src/core/time-limit.ts'
-import type { Peer } from '../../../../../src/databases/connection.ts'
-import type { ReconcileOptions } from '../../../../../src/databases/database.ts'
-import { Blocked } from '../../../../../src/databases/errors.ts'
 import { OWNER, poolOf, serverInMemory } from '../server.ts'
 
 beforeEach(() => void vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout', 'performance'] }))

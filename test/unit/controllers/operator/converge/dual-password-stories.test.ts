@@ -1,16 +1,16 @@
 /** Seeded stories of one user with two passwords: mints, revokes, lost and restored Secrets, intruders, and an operator that dies. */
 import { expect, test } from 'vitest'
-import { plan } from '../../../../../src/controllers/operator/converge/plan.ts'
-import type { UserStep } from '../../../../../src/controllers/operator/converge/plan-types.ts'
-import { toTimestamp } from '../../../../../src/core/text.ts'
-import { valueId } from '../../../../../src/credentials/secret/value-location.ts'
-import type { Change } from '../../../../../src/databases/change.ts'
-import type { DesiredPassword, DualAccount } from '../../../../../src/databases/desired-user.ts'
+import type { Change } from '../../../../../controllers/databases/change.ts'
+import type { DesiredPassword, DualAccount } from '../../../../../controllers/databases/desired-user.ts'
 import {
   type OwnershipMarker,
   readMarker,
   writeMarker,
-} from '../../../../../src/databases/ownership-marker.ts'
+} from '../../../../../controllers/databases/ownership-marker.ts'
+import { plan } from '../../../../../controllers/operator/converge/plan.ts'
+import type { UserStep } from '../../../../../controllers/operator/converge/plan-types.ts'
+import { toTimestamp } from '../../../../../src/core/text.ts'
+import { valueId } from '../../../../../src/credentials/secret/value-location.ts'
 import { seeded } from '../../../../support/fuzz/http.ts'
 import { sized } from '../../../../support/soak.ts'
 

@@ -1,10 +1,10 @@
 /** The calls before a mint's statement, and what must happen first. */
 import { describe, expect, onTestFinished, test, vi } from 'vitest'
-import { openDatabase } from '../../../../../src/controllers/operator/connections/open-database.ts'
-import type { Connection, MutexAnswer } from '../../../../../src/databases/connection.ts'
-import type { DesiredPassword, DesiredUser } from '../../../../../src/databases/desired-user.ts'
-import type { Endpoint } from '../../../../../src/databases/endpoint.ts'
-import { Outage, Rejection } from '../../../../../src/databases/errors.ts'
+import type { Connection, MutexAnswer } from '../../../../../controllers/databases/connection.ts'
+import type { DesiredPassword, DesiredUser } from '../../../../../controllers/databases/desired-user.ts'
+import type { Endpoint } from '../../../../../controllers/databases/endpoint.ts'
+import { Outage, Rejection } from '../../../../../controllers/databases/errors.ts'
+import { openDatabase } from '../../../../../controllers/operator/connections/open-database.ts'
 import { readyTeam } from '../reconcile/teams/place.ts'
 import { type MemoryConnection, OWNER, poolOf, serverInMemory } from '../server.ts'
 

@@ -1,8 +1,8 @@
 import { describe, expect, test } from 'vitest'
-import { plan } from '../../../../../src/controllers/operator/converge/plan.ts'
-import type { PlanInput } from '../../../../../src/controllers/operator/converge/plan-types.ts'
-import type { FoundUser } from '../../../../../src/databases/found-user.ts'
-import type { OwnershipMarker } from '../../../../../src/databases/ownership-marker.ts'
+import type { FoundUser } from '../../../../../controllers/databases/found-user.ts'
+import type { OwnershipMarker } from '../../../../../controllers/databases/ownership-marker.ts'
+import { plan } from '../../../../../controllers/operator/converge/plan.ts'
+import type { PlanInput } from '../../../../../controllers/operator/converge/plan-types.ts'
 
 const owner = 'db/orders'
 const SCRAM = `SCRAM-SHA-256$4096:${'A'.repeat(22)}==$${'A'.repeat(43)}=:${'A'.repeat(43)}=`

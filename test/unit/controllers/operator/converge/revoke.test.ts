@@ -1,13 +1,13 @@
 /** The order of a revoke, and what it waits for, with servers in memory and a clock that the test moves. */
 import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest'
-import { openDatabase } from '../../../../../src/controllers/operator/connections/open-database.ts'
-import { MAX_AGE_MS } from '../../../../../src/controllers/operator/connections/pool-member.ts'
-import { REPLICA_WAIT_MS } from '../../../../../src/controllers/operator/connections/replicas.ts'
-import type { Connection } from '../../../../../src/databases/connection.ts'
-import type { DesiredPassword, DesiredUser } from '../../../../../src/databases/desired-user.ts'
-import type { Endpoint, HostAndPort } from '../../../../../src/databases/endpoint.ts'
-import { ConnectionLimit, Outage, Rejection } from '../../../../../src/databases/errors.ts'
-import type { UserResult } from '../../../../../src/databases/results.ts'
+import type { Connection } from '../../../../../controllers/databases/connection.ts'
+import type { DesiredPassword, DesiredUser } from '../../../../../controllers/databases/desired-user.ts'
+import type { Endpoint, HostAndPort } from '../../../../../controllers/databases/endpoint.ts'
+import { ConnectionLimit, Outage, Rejection } from '../../../../../controllers/databases/errors.ts'
+import type { UserResult } from '../../../../../controllers/databases/results.ts'
+import { openDatabase } from '../../../../../controllers/operator/connections/open-database.ts'
+import { MAX_AGE_MS } from '../../../../../controllers/operator/connections/pool-member.ts'
+import { REPLICA_WAIT_MS } from '../../../../../controllers/operator/connections/replicas.ts'
 import { type MemoryConnection, OWNER, poolOf, serverInMemory } from '../server.ts'
 
 const verifier = `SCRAM-SHA-256$4096:${'A'.repeat(22)}==$${'A'.repeat(43)}=:${'A'.repeat(43)}=`

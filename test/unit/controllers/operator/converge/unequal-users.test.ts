@@ -1,11 +1,11 @@
 /** The message about two unequal users. `test/engines` runs its SQL. */
 import { expect, test } from 'vitest'
-import type { PairedUser } from '../../../../../src/controllers/operator/converge/pairs.ts'
-import { listSettingIds } from '../../../../../src/controllers/operator/converge/settings.ts'
-import { describeInequality } from '../../../../../src/controllers/operator/converge/unequal-users.ts'
+import type { Difference } from '../../../../../controllers/databases/comparison.ts'
+import type { FoundUser } from '../../../../../controllers/databases/found-user.ts'
+import type { PairedUser } from '../../../../../controllers/operator/converge/pairs.ts'
+import { listSettingIds } from '../../../../../controllers/operator/converge/settings.ts'
+import { describeInequality } from '../../../../../controllers/operator/converge/unequal-users.ts'
 import { utf8 } from '../../../../../src/core/text.ts'
-import type { Difference } from '../../../../../src/databases/comparison.ts'
-import type { FoundUser } from '../../../../../src/databases/found-user.ts'
 import { readyWorld, WEB } from '../../../../support/in-memory/operator-world.ts'
 
 const OWNER = 'db/orders'

@@ -1,6 +1,6 @@
 import { expect, test, vi } from 'vitest'
-import { summarizeSet } from '../../../../../src/controllers/operator/kubernetes/cluster.ts'
-import { followClusterId } from '../../../../../src/controllers/operator/kubernetes/cluster-id.ts'
+import { summarizeSet } from '../../../../../controllers/operator/kubernetes/cluster.ts'
+import { followClusterId } from '../../../../../controllers/operator/kubernetes/cluster-id.ts'
 import { TAKE_OVER } from '../../../../../src/k8s/crds/account-set.ts'
 import type { Anything } from '../../../../support/kube.ts'
 

@@ -1,7 +1,7 @@
 import { setImmediate as nextTurn } from 'node:timers/promises'
 import { expect, test } from 'vitest'
-import { createReread } from '../../../../../src/controllers/operator/kubernetes/rereads.ts'
-import { CallError } from '../../../../../src/k8s/client/call-error.ts'
+import { CallError } from '../../../../../controllers/k8s/call-error.ts'
+import { createReread } from '../../../../../controllers/operator/kubernetes/rereads.ts'
 import { readyWorld } from '../../../../support/in-memory/operator-world.ts'
 
 const NAMES = Array.from({ length: 30 }, (_, index) => `u${index}`)

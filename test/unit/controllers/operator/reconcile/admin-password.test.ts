@@ -1,9 +1,9 @@
 /** How the operator follows a changing admin password, and reports its age. */
 import { expect, test } from 'vitest'
-import { createMetricsApp } from '../../../../../src/controllers/operator/metrics.ts'
-import { createDatabaseCache } from '../../../../../src/controllers/operator/reconcile/database-cache.ts'
-import { formatForStatus } from '../../../../../src/core/message.ts'
-import { ROTATED_AT } from '../../../../../src/databases/admin-secret/rotation.ts'
+import { formatForStatus } from '../../../../../controllers/core/message.ts'
+import { ROTATED_AT } from '../../../../../controllers/databases/admin-secret/rotation.ts'
+import { createMetricsApp } from '../../../../../controllers/operator/metrics.ts'
+import { createDatabaseCache } from '../../../../../controllers/operator/reconcile/database-cache.ts'
 import { createWorld, JANE, readyWorld, secretWith } from '../../../../support/in-memory/operator-world.ts'
 
 test("rereads the admin password from the Secret after a rejected login, but never uses another user's password", async () => {

@@ -1,7 +1,7 @@
 /** What the operator asks of the database for an entry with `dualPassword`, and what it reports. */
 import { expect, test } from 'vitest'
-import type { DualAccount } from '../../../../../src/databases/desired-user.ts'
-import { CallError } from '../../../../../src/k8s/client/call-error.ts'
+import type { DualAccount } from '../../../../../controllers/databases/desired-user.ts'
+import { CallError } from '../../../../../controllers/k8s/call-error.ts'
 import { readyWorld, type World } from '../../../../support/in-memory/operator-world.ts'
 import { decode } from '../../../../support/kube.ts'
 

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
-import { shortenRepeatedWarnings } from '../../../../../src/controllers/operator/reconcile/message-size.ts'
-import { fitMessage } from '../../../../../src/core/fit-message.ts'
+import { fitMessage } from '../../../../../controllers/core/fit-message.ts'
+import { shortenRepeatedWarnings } from '../../../../../controllers/operator/reconcile/message-size.ts'
 
 const warningOf = (table: number) =>
   `The table t${table} is hidden. Run: SET search_path = pg_catalog, pg_temp; DO $$ ${'x'.repeat(4000)} $$;`

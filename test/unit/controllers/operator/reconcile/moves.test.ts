@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest'
+import { CallError } from '../../../../../controllers/k8s/call-error.ts'
 import { ADDRESS } from '../../../../../src/credentials/secret/address.ts'
 import { TLS_MODE } from '../../../../../src/credentials/secret/tls.ts'
 import { TUNNEL, TUNNEL_ADDRESS } from '../../../../../src/credentials/secret/tunnel.ts'
-import { CallError } from '../../../../../src/k8s/client/call-error.ts'
 import { createWorld, JANE, WEB } from '../../../../support/in-memory/operator-world.ts'
 
 const OLD = 'postgresql://pg.db.svc:5432/app'

@@ -3,7 +3,7 @@ import {
   isAbandoned,
   managesSameServer,
   nextLastServer,
-} from '../../../../../src/controllers/operator/reconcile/neighbors.ts'
+} from '../../../../../controllers/operator/reconcile/neighbors.ts'
 import type { AccountSet } from '../../../../../src/k8s/crds/account-set.ts'
 
 const OWNER = 'db/billing'

@@ -1,8 +1,8 @@
 /** When the password of an application ends. test/engines/orphans.test.ts logs in to real servers. */
 import { describe, expect, test } from 'vitest'
-import { LOGIN_SEEN } from '../../../../../src/controllers/operator/kubernetes/account-secret.ts'
-import { createCluster } from '../../../../../src/controllers/operator/kubernetes/cluster.ts'
-import { CallError } from '../../../../../src/k8s/client/call-error.ts'
+import { CallError } from '../../../../../controllers/k8s/call-error.ts'
+import { LOGIN_SEEN } from '../../../../../controllers/operator/kubernetes/account-secret.ts'
+import { createCluster } from '../../../../../controllers/operator/kubernetes/cluster.ts'
 import { JANE, RESYNC_MS, readyWorld, WEB, type World } from '../../../../support/in-memory/operator-world.ts'
 
 const MINUTE_MS = 60_000

@@ -1,6 +1,6 @@
 /** `status.otherUsers`, and the Event for a warning that ends with a long script. */
 import { expect, test } from 'vitest'
-import { Rejection } from '../../../../../src/databases/errors.ts'
+import { Rejection } from '../../../../../controllers/databases/errors.ts'
 import { RESYNC_MS } from '../../../../support/in-memory/operator-world.ts'
 import { createTeamPlace, readyTeam } from './teams/place.ts'
 

@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest'
+import { CallError } from '../../../../../controllers/k8s/call-error.ts'
 import { encodeData } from '../../../../../src/core/text.ts'
 import { readDeclaration } from '../../../../../src/credentials/find/declared-by-secret.ts'
-import { CallError } from '../../../../../src/k8s/client/call-error.ts'
 import {
   createWorld,
   JANE,

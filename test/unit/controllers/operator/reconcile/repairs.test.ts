@@ -1,7 +1,7 @@
 /** Which writes count as repairs, and how they are reported. The real planner works on a server in memory. */
 import { describe, expect, test } from 'vitest'
-import { Rejection } from '../../../../../src/databases/errors.ts'
-import type { FoundUser } from '../../../../../src/databases/found-user.ts'
+import { Rejection } from '../../../../../controllers/databases/errors.ts'
+import type { FoundUser } from '../../../../../controllers/databases/found-user.ts'
 import { RESYNC_MS } from '../../../../support/in-memory/operator-world.ts'
 import { HOUR_MS } from '../../../../support/in-memory/team-world.ts'
 import type { Anything } from '../../../../support/kube.ts'

@@ -1,7 +1,7 @@
 /** The warnings in the status while a new process has not inspected the database yet. */
 import { expect, onTestFinished, test } from 'vitest'
-import { openDatabase } from '../../../../../src/controllers/operator/connections/open-database.ts'
-import type { LevelReport, LevelReports } from '../../../../../src/databases/access.ts'
+import type { LevelReport, LevelReports } from '../../../../../controllers/databases/access.ts'
+import { openDatabase } from '../../../../../controllers/operator/connections/open-database.ts'
 import { RESYNC_MS } from '../../../../support/in-memory/operator-world.ts'
 import { createTeamWorld } from '../../../../support/in-memory/team-world.ts'
 import { poolOf, serverInMemory } from '../server.ts'

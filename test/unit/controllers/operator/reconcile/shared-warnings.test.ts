@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { openDatabase } from '../../../../../src/controllers/operator/connections/open-database.ts'
+import { openDatabase } from '../../../../../controllers/operator/connections/open-database.ts'
 import { createTeamWorld } from '../../../../support/in-memory/team-world.ts'
 import { poolOf, serverInMemory } from '../server.ts'
 

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
 import { parse } from 'yaml'
-import { nextStatus, type Problem } from '../../../../../src/controllers/operator/reconcile/status.ts'
+import { nextStatus, type Problem } from '../../../../../controllers/operator/reconcile/status.ts'
 import type { AccountSet } from '../../../../../src/k8s/crds/account-set.ts'
 import { codeOf } from '../../../../support/pages/code.ts'
 import { keysOf, readPage } from '../../../../support/pages/page.ts'

@@ -1,10 +1,10 @@
 /** Which revocations a deletion applies. test/control-plane/deletion.test.ts does that on real servers. */
 import { expect, test } from 'vitest'
-import type { AccountSecret } from '../../../../../src/controllers/operator/kubernetes/account-secret.ts'
+import type { AccountSecret } from '../../../../../controllers/operator/kubernetes/account-secret.ts'
 import {
   isRevokedIn,
   nextDeletedSecrets,
-} from '../../../../../src/controllers/operator/reconcile/unapplied-revocations.ts'
+} from '../../../../../controllers/operator/reconcile/unapplied-revocations.ts'
 import { DELIVER_TO } from '../../../../../src/credentials/secret/consent.ts'
 import type { AccountSet } from '../../../../../src/k8s/crds/account-set.ts'
 

@@ -1,16 +1,16 @@
 /** Schedules reconciliations as the operator does, with its work queue and its pool, but without Kubernetes. */
 import { onTestFinished } from 'vitest'
-import { openDatabase } from '../../../../../../src/controllers/operator/connections/open-database.ts'
-import { createQueue } from '../../../../../../src/controllers/runtime/queue.ts'
-import { backOff } from '../../../../../../src/core/back-off.ts'
-import { sleep } from '../../../../../../src/core/time-limit.ts'
+import { backOff } from '../../../../../../controllers/core/back-off.ts'
 import {
   type DesiredPassword,
   type DesiredUser,
   lastRevokeOf,
   versionOf,
-} from '../../../../../../src/databases/desired-user.ts'
-import type { Endpoint } from '../../../../../../src/databases/endpoint.ts'
+} from '../../../../../../controllers/databases/desired-user.ts'
+import type { Endpoint } from '../../../../../../controllers/databases/endpoint.ts'
+import { openDatabase } from '../../../../../../controllers/operator/connections/open-database.ts'
+import { createQueue } from '../../../../../../controllers/runtime/queue.ts'
+import { sleep } from '../../../../../../src/core/time-limit.ts'
 import type { Anything } from '../../../../../support/kube.ts'
 import { createSimulatedServer } from './server.ts'
 

@@ -1,8 +1,9 @@
 /** A server in memory whose calls take time, and whose logins, sessions and connections can go wrong. It needs fake timers. */
+
+import { QUERY_MS } from '../../../../../../controllers/databases/driver.ts'
+import type { Endpoint } from '../../../../../../controllers/databases/endpoint.ts'
+import { NoFreeConnection, Outage, WrongPassword } from '../../../../../../controllers/databases/errors.ts'
 import { sleep } from '../../../../../../src/core/time-limit.ts'
-import { QUERY_MS } from '../../../../../../src/databases/driver.ts'
-import type { Endpoint } from '../../../../../../src/databases/endpoint.ts'
-import { NoFreeConnection, Outage, WrongPassword } from '../../../../../../src/databases/errors.ts'
 import type { Anything } from '../../../../../support/kube.ts'
 import { type MemoryConnection, poolOf, serverInMemory } from '../../server.ts'
 

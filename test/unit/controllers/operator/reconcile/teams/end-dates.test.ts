@@ -1,7 +1,7 @@
 /** `notAfter` with the operator's real planner. test/control-plane/end-date.test.ts checks it by logging in. */
 import { afterEach, beforeEach, expect, test, vi } from 'vitest'
-import { createEndDateTimers } from '../../../../../../src/controllers/operator/reconcile/end-date-timers.ts'
-import { trackQuiet } from '../../../../../../src/controllers/operator/reconcile/quiet.ts'
+import { createEndDateTimers } from '../../../../../../controllers/operator/reconcile/end-date-timers.ts'
+import { trackQuiet } from '../../../../../../controllers/operator/reconcile/quiet.ts'
 import { toTimestamp } from '../../../../../../src/core/text.ts'
 import { readEndDate } from '../../../../../../src/credentials/secret/end-date.ts'
 import { JANE, readyWorld } from '../../../../../support/in-memory/operator-world.ts'

@@ -1,7 +1,7 @@
 /** How a team and a person's Secret go. The clock moves only when a test moves it. */
 import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest'
-import { Rejection } from '../../../../../../src/databases/errors.ts'
-import { CallError } from '../../../../../../src/k8s/client/call-error.ts'
+import { Rejection } from '../../../../../../controllers/databases/errors.ts'
+import { CallError } from '../../../../../../controllers/k8s/call-error.ts'
 import { RESYNC_MS } from '../../../../../support/in-memory/operator-world.ts'
 import { DAY_MS, HOUR_MS } from '../../../../../support/in-memory/team-world.ts'
 import {

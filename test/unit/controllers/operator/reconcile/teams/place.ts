@@ -1,7 +1,7 @@
 /** A team's world with the operator's real planner, on a server in memory. */
 
-import { openDatabase } from '../../../../../../src/controllers/operator/connections/open-database.ts'
-import { Outage } from '../../../../../../src/databases/errors.ts'
+import { Outage } from '../../../../../../controllers/databases/errors.ts'
+import { openDatabase } from '../../../../../../controllers/operator/connections/open-database.ts'
 import type { TeamSpec } from '../../../../../../src/k8s/crds/account-set.ts'
 import { createTeamWorld } from '../../../../../support/in-memory/team-world.ts'
 import { type MemoryConnection, poolOf, serverInMemory } from '../../server.ts'

@@ -1,8 +1,8 @@
 /** What the status says about a team, and what its people cost. The clock moves only when a test moves it. */
 import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest'
-import { createMetricsApp } from '../../../../../../src/controllers/operator/metrics.ts'
+import { Rejection } from '../../../../../../controllers/databases/errors.ts'
+import { createMetricsApp } from '../../../../../../controllers/operator/metrics.ts'
 import { toStoredPerson } from '../../../../../../src/core/person-names.ts'
-import { Rejection } from '../../../../../../src/databases/errors.ts'
 import { RESYNC_MS } from '../../../../../support/in-memory/operator-world.ts'
 import { accessOf, createTeamPlace, OUT, readyTeam, reasonsOf, withJaneAndJoe } from './place.ts'
 
