@@ -9,7 +9,12 @@ export const REPOSITORY = 'https://github.com/mintonce/mintonce'
 
 /** The paths of the pages in the repository. */
 export const SOURCES: readonly string[] = globSync(
-  ['{README,CHANGELOG,CONTRIBUTING,SECURITY}.md', 'docs/**/*.md', '{bench,examples}/**/README.md'],
+  [
+    '{README,CHANGELOG,CONTRIBUTING,SECURITY}.md',
+    'docs/**/*.md',
+    '{bench,examples}/**/README.md',
+    '{src,controllers,cli}/README.md',
+  ],
   { cwd: ROOT },
 ).map((path) => path.replaceAll('\\', '/'))
 

@@ -1,5 +1,3 @@
-import { access, readdir } from 'node:fs/promises'
-import { join } from 'node:path'
 import { describe, expect, onTestFinished, test, vi } from 'vitest'
 import { parse } from 'yaml'
 import { readConfig } from '../../../src/config/config.ts'
@@ -7,7 +5,6 @@ import * as reader from '../../../src/config/reader.ts'
 import { codeOf } from '../../support/pages/code.ts'
 import { codesIn, keysOf, readPage, readText, rowsOf } from '../../support/pages/page.ts'
 import { answersTo, serveCommand } from '../../support/processes/cli.ts'
-import { ROOT } from '../../support/root.ts'
 import { kubeTable, table } from '../../support/samples/status-rows.ts'
 import { QUICK_START_ITEMS } from '../quick-start.ts'
 
@@ -131,19 +128,6 @@ test('the table of formats lists every format', async () => {
   const { formats } = await import('../../../src/formats/index.ts')
   const listed = keysOf(await readPage('docs/reference/account-secrets.md'), /^`scram-sha-256`/)
   expect(listed.toSorted()).toEqual([...formats.keys()].toSorted())
-})
-
-test('the files that docs/contributing/architecture.md names exist', async () => {
-  const parts = (await readText('docs/contributing/architecture.md')).split('```')
-  const tree = parts.find((part) => part.startsWith('text\nsrc/'))
-  const prose = parts.filter((_, index) => index % 2 === 0).join('')
-  const rooms = (await readdir(join(ROOT, 'src'), { withFileTypes: true })).filter((each) =>
-    each.isDirectory(),
-  )
-  for (const { name } of rooms) expect(tree).toContain(` ${name}/`)
-  const paths = codesIn(prose).filter((code) => code.includes('/') && !code.startsWith('@'))
-  expect(paths).toContain('src/app.ts')
-  for (const path of paths) await access(join(ROOT, path))
 })
 
 test('the sandbox serves the OpenAPI document at the URL in the reference', async () => {

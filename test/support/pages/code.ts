@@ -23,7 +23,12 @@ export interface Fence {
 
 /** The paths of the manual's pages. */
 export const PAGES: readonly string[] = globSync(
-  ['{README,CHANGELOG,CONTRIBUTING,SECURITY}.md', 'docs/**/*.md', 'examples/*/README.md', 'bench/README.md'],
+  [
+    '{README,CHANGELOG,CONTRIBUTING,SECURITY}.md',
+    'docs/**/*.md',
+    'examples/*/README.md',
+    '{bench,src,controllers,cli}/README.md',
+  ],
   { cwd: ROOT },
 ).toSorted()
 

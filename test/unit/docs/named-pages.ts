@@ -40,7 +40,7 @@ export function findMentions(file: string, content: string): readonly Mention[] 
 
 /** Skips Markdown files, whose links have their own test. */
 export function readMentions(): readonly Mention[] {
-  return globSync('{src,deploy,knative,examples}/**', { cwd: ROOT, withFileTypes: true })
+  return globSync('{src,controllers,cli,deploy,knative,examples}/**', { cwd: ROOT, withFileTypes: true })
     .filter((entry) => entry.isFile() && !entry.name.endsWith('.md'))
     .map((entry) => join(entry.parentPath, entry.name))
     .flatMap((path) => findMentions(relative(ROOT, path), readFileSync(path, 'utf8')))

@@ -25,9 +25,9 @@ test.each([
 })
 
 test('the source, the manual and the examples name the role in all SQL', () => {
-  const files = globSync(['README.md', '{src,docs,examples,deploy}/**/*'], { cwd: ROOT }).filter((file) =>
-    statSync(join(ROOT, file)).isFile(),
-  )
+  const files = globSync(['README.md', '{src,controllers,cli,docs,examples,deploy}/**/*'], {
+    cwd: ROOT,
+  }).filter((file) => statSync(join(ROOT, file)).isFile())
   expect(files).toContain('controllers/databases/postgresql/set-role.ts')
   const found = files.flatMap((file) => {
     const match = ROLE_KEYWORD.exec(readFileSync(join(ROOT, file), 'utf8'))
