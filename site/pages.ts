@@ -13,6 +13,7 @@ export const SOURCES: readonly string[] = globSync(
     '{README,CHANGELOG,CONTRIBUTING,SECURITY}.md',
     'docs/**/*.md',
     '{bench,examples}/**/README.md',
+    'deploy/*/README.md',
     '{src,controllers,cli}/README.md',
   ],
   { cwd: ROOT },

@@ -18,8 +18,8 @@ const CONTENTS = 'docs/README.md'
 
 /** Labels for the pages whose title is ambiguous in the sidebar. */
 const LABELS: Readonly<Record<string, string>> = {
-  'docs/import/strategies.md': 'Import strategies',
-  'docs/import/helm-and-gitops.md': 'Importing with Helm and GitOps',
+  'docs/databases/importing-an-existing-database.md': 'Import strategies',
+  'docs/databases/importing-an-existing-database.md': 'Importing with Helm and GitOps',
   'docs/reference/README.md': 'All reference pages',
 }
 

@@ -43,7 +43,7 @@ export function findUnlisted(inventory: Inventory, scope: string | undefined): r
       finding(
         'NamespaceNotServed',
         `the mint service cannot list the Credentials in namespace ${namespace}`,
-        'see docs/installation/restricting-namespaces.md',
+        'see docs/installation/installing.md',
       ),
     )
   const incomplete = sets.flatMap(({ metadata: { namespace, name }, status }) => {

@@ -134,7 +134,7 @@ function warnOfRotatedAdminSecret({ spec, namespace }: AccountSetManifest, input
     finding(
       'RotatedAdminSecret',
       `Login ${quote(login.name)} rotates the admin Secret on a schedule, which locks the operator out unless the server applies each new password`,
-      'see "If a Login delivers the admin Secret" in docs/operations/compromised-admin-credentials.md',
+      'see "If a Login delivers the admin Secret" in docs/operations/leaked-passwords.md',
     )
   )
 }
@@ -147,7 +147,7 @@ function warnOfAdoptedPair(account: DeclaredUser['account']): Maybe<Finding> {
     finding(
       'AdoptedPair',
       `account ${account.name} adopts the users ${user}-a and ${user}-b, and not ${user}`,
-      'see docs/import/migrating-manually.md',
+      'see docs/databases/importing-an-existing-database.md',
     )
   )
 }

@@ -28,7 +28,7 @@ export function warnOfAdminRotation(set: AccountSetManifest, input: Input): read
       finding(
         'AdminRotationFailed',
         `the last run of CronJob ${quote(cronJob)} did not rotate its admin password`,
-        'read the log of that Job (see "Troubleshooting" in docs/databases/rotating-the-admin-password.md)',
+        'read the log of that Job (see "Troubleshooting" in docs/databases/admin-user.md)',
       )
     )
   })
@@ -58,7 +58,7 @@ function findProblem(set: AccountSetManifest, input: Input): Maybe<Remark> {
 
   const secret = `Secret ${quote(adminSecret)}`
   const remedy =
-    'use a Secret that nothing else writes (see "Prerequisites" in docs/databases/rotating-the-admin-password.md)'
+    'use a Secret that nothing else writes (see "Prerequisites" in docs/databases/admin-user.md)'
   const [login] = input.loginsBySecret(adminSecret, set.namespace, 1)
   if (login) return remark(`Login ${quote(login.name)} writes ${secret}`, remedy)
   const [writer] = input.writers(adminSecret, set.namespace, 1)

@@ -15,7 +15,7 @@ export function warnOfOverwrittenToken(set: AccountSetManifest, input: Input): M
     finding(
       'TokenOverwritten',
       `adminAuth is token, but the manifest of Secret ${quote(adminSecret)} has the key ${key}, so applying it overwrites the current token`,
-      'remove that key (see docs/databases/admin-tokens.md)',
+      'remove that key (see docs/databases/admin-user.md)',
     )
   )
 }
@@ -33,7 +33,7 @@ export function warnOfTokenWithReplicas({ spec: { server } }: AccountSetManifest
     finding(
       'TokenWithReplicas',
       'adminAuth is token, and Amazon RDS signs a token for one host, so the operator could not terminate sessions on spec.server.replicas',
-      'on RDS, use an admin password (see "Limitations" in docs/databases/admin-tokens.md)',
+      'on RDS, use an admin password (see "Limitations" in docs/databases/admin-user.md)',
     )
   )
 }

@@ -13,7 +13,7 @@ export const warnOfBalancedEndpoints = ({
     finding(
       'BalancedEndpoint',
       'spec.server.host is a reader endpoint or a custom endpoint, which may not lead to the writer',
-      'use the cluster endpoint (docs/databases/amazon-rds.md#amazon-aurora)',
+      'use the cluster endpoint (docs/databases/managed-services.md#amazon-aurora)',
     ),
   ...server.replicas
     .filter((replica) => BALANCED_ENDPOINT.test(replica))
@@ -21,7 +21,7 @@ export const warnOfBalancedEndpoints = ({
       finding(
         'BalancedEndpoint',
         `spec.server.replicas has ${quote(replica)}, which leads to one instance at a time, so sessions on the others would survive a revocation`,
-        'list the instance endpoint of every instance instead, including the writer (docs/databases/amazon-rds.md#amazon-aurora)',
+        'list the instance endpoint of every instance instead, including the writer (docs/databases/managed-services.md#amazon-aurora)',
       ),
     ),
 ]

@@ -41,7 +41,7 @@ export function warnOfContainers(
       finding(
         'RepeatedVariable',
         `a container of ${kind} ${quote(name)} has the variable ${quote(variable)} twice, which server-side apply rejects`,
-        "remove one, or patch the chart's own (see docs/applications/fixed-usernames.md)",
+        "remove one, or patch the chart's own (see docs/applications/logins-and-rotation.md)",
       ),
     )
   }

@@ -19,7 +19,7 @@ export function warnOfManagedAdminUser(set: AccountSetManifest, input: Input): M
     return finding(
       'ManagedAdminUser',
       `its admin user ${quote(role.name)} is a managed role of Cluster ${quote(clusterName)}. On PostgreSQL 16 and newer, CloudNativePG removes its privilege to alter the users, and a revoked password keeps working`,
-      'remove the role from managed.roles, or remove its DatabaseRole ("Using an AccountSet" in docs/getting-started/using-cloudnativepg.md)',
+      'remove the role from managed.roles, or remove its DatabaseRole ("Using an AccountSet" in docs/databases/using-cloudnativepg.md)',
     )
   }
   return undefined

@@ -77,6 +77,6 @@ export function describeSavedPassword(
   return finding(
     'SavedPassword',
     `runs ${title}, which saves its password in ${place} and is locked out by a rotation`,
-    `${remedy} (docs/applications/helm-charts.md)`,
+    `${remedy} (examples/helm-charts/README.md)`,
   )
 }

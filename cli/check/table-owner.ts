@@ -1,6 +1,6 @@
 /**
  * Checks that the accounts of a Login act as one role. In PostgreSQL, a table belongs to the role that created it, so
- * two alternating accounts could not otherwise use each other's tables (docs/databases/postgresql-roles.md).
+ * two alternating accounts could not otherwise use each other's tables (docs/databases/using-cloudnativepg.md).
  */
 
 import { identifier } from '../../controllers/databases/postgresql/client.ts'
@@ -17,7 +17,7 @@ import type { LoginManifest } from './login-manifest.ts'
 import { failed, type Outcome } from './outcome.ts'
 import { ANY, SELF } from './role-statements.ts'
 
-const PAGE = '(docs/databases/postgresql-roles.md)'
+const PAGE = '(docs/databases/using-cloudnativepg.md)'
 
 /** The annotation of a Login that lists, with commas, the users whose role was set outside any manifest. */
 const ROLE_SET_FOR = 'delivery.credentials.cozystack.io/role-set-for'

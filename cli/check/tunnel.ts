@@ -19,7 +19,7 @@ export function findServiceMismatch(
   if (type === 'ExternalName')
     return {
       message: 'is of type ExternalName, which has no pod',
-      remedy: 'use a relay (see docs/databases/private-databases.md)',
+      remedy: 'use a relay (see docs/databases/managed-services.md)',
     }
   const numbers = ports.map((each) => each.port)
   // A port that is not a number is a placeholder.

@@ -153,7 +153,7 @@ export const hintOf = (cause: CauseName): string =>
     : 'another version of mintonce recorded this: see its documentation'
 
 export const NOT_ROTATED_HINT =
-  'tenants could read it: change it in the engine and in the Secret manually, and mark it there (docs/reference/conversion.md)'
+  'tenants could read it: change it in the engine and in the Secret manually, and mark it there (docs/platform/converting-applications.md)'
 
 /** Builds a skip with the standard description of its cause. `about` names the subject, such as `user "web"`. */
 export const skip = (cause: CauseName, about: string, why = ''): Skip => ({

@@ -171,7 +171,7 @@ function explainNoOperator(
   const served = servedNamespaces(operator)
   const remedy = release
     ? (chartUpgrade ?? upgrade(release, `operator.namespaces={${[...served, namespace]}}`))
-    : `add --namespace=${namespace} to its args, and bind its role there ("Add a namespace" in docs/installation/restricting-namespaces.md)`
+    : `add --namespace=${namespace} to its args, and bind its role there ("Add a namespace" in docs/installation/installing.md)`
   return error(
     'NamespaceNotServed',
     object,

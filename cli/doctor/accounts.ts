@@ -86,12 +86,12 @@ async function checkCredential(
   const object = `credential/${view.metadata.name} in ${stored.namespace}`
   const note = view.status.password.message
   const found = note
-    ? [warning('StatusWarning', object, note, 'follow the message, or see docs/people/password-status.md')]
+    ? [warning('StatusWarning', object, note, 'follow the message, or see docs/operations/troubleshooting.md')]
     : []
   const { reason, message, report } = await judge(stored, { ...objects, failures: [] })
   if (reason === 'Failed') {
     const remedy =
-      'correct the object that this message names (docs/people/password-status.md#the-applied-condition)'
+      'correct the object that this message names (docs/operations/troubleshooting.md#the-applied-condition)'
     found.push(error('NotApplied', object, `the password is not applied: ${message}`, remedy))
   } else if (reason === 'Stale' && !report?.isEndedByDeletion) {
     const newer = NEWER_PASSWORD[verdict.password] ?? ''
@@ -106,7 +106,7 @@ async function checkCredential(
     age(stored.at) > patienceWith(verdict)
   ) {
     const remedy =
-      'check that the operator and the database are running (docs/people/password-status.md#the-applied-condition)'
+      'check that the operator and the database are running (docs/operations/troubleshooting.md#the-applied-condition)'
     found.push(warning('NotAppliedYet', object, `since ${stored.at}, ${message}`, remedy))
   }
   return found

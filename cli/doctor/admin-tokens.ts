@@ -33,7 +33,7 @@ export async function checkAdminToken(
       'TokenExpired',
       `accountset/${name} in ${namespace}`,
       `its admin token has probably expired, because Secret ${quote(adminSecret)} has not changed since ${lastWrite}`,
-      `kubectl -n ${namespace} get cronjobs,jobs # check the one that refreshes the token (docs/databases/admin-tokens.md)`,
+      `kubectl -n ${namespace} get cronjobs,jobs # check the one that refreshes the token (docs/databases/admin-user.md)`,
     ),
   ]
 }

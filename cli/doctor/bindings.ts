@@ -12,7 +12,7 @@ import { type Installation, NAMESPACE, servedNamespaces, servesNamespace } from 
 import { type Inventory, namespacesOf } from './live.ts'
 
 export const CLUSTER_BINDINGS = 'rbac.authorization.k8s.io/v1/clusterrolebindings'
-export const RESTRICTING_GUIDE = 'docs/installation/restricting-namespaces.md'
+export const RESTRICTING_GUIDE = 'docs/installation/installing.md'
 
 /** A ClusterRoleBinding that the installation is not meant to have. It has the name of its role. */
 export interface ObsoleteBinding {

@@ -115,7 +115,7 @@ function describeLostBlock(kind: string, secrets: readonly StoredSecret[]): Chec
     'DefinitionLost',
     `kind ${kind}`,
     `no ApplicationDefinition declares its accounts, so minting fails with 404 for Secret ${namespace}/${name}${others}. An upgrade of the platform removes spec.credentials`,
-    `put the block, as JSON, into the definition's annotation ${DEFINITION_ANNOTATION}, which an upgrade keeps (docs/platform/declaring-accounts.md)`,
+    `put the block, as JSON, into the definition's annotation ${DEFINITION_ANNOTATION}, which an upgrade keeps (docs/mint-service/declaring-accounts.md)`,
   )
 }
 

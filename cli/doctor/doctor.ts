@@ -1,4 +1,4 @@
-/** `mintonce doctor`: reads a cluster, and reports what is wrong and how to fix it (docs/operations/diagnosing-a-cluster.md). */
+/** `mintonce doctor`: reads a cluster, and reports what is wrong and how to fix it (docs/operations/troubleshooting.md). */
 
 import type { VersionInfo } from '@kubernetes/client-node'
 import type { Fetch } from '../../src/core/deps.ts'

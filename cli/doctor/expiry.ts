@@ -1,4 +1,4 @@
-/** Checks that passwords are revoked at their expiry time (docs/people/password-expiry.md) and that the sweep runs. */
+/** Checks that passwords are revoked at their expiry time (docs/people/offboarding-and-access-reviews.md) and that the sweep runs. */
 
 import type { V1CronJob } from '@kubernetes/client-node'
 import { findScheduleProblem, nextScheduled } from '../../controllers/logins/schedule.ts'

@@ -193,7 +193,7 @@ function explainMissingController(
   const served = servedNamespaces(loginController)
   const remedy = release
     ? upgrade(release, `logins.namespaces={${[...served, namespace]}}`)
-    : `add --namespace=${namespace} to its args, and bind its roles there ("Add a namespace" in docs/installation/restricting-namespaces.md)`
+    : `add --namespace=${namespace} to its args, and bind its roles there ("Add a namespace" in docs/installation/installing.md)`
   return {
     reason: 'NamespaceNotServed',
     object,

@@ -27,7 +27,7 @@ export async function checkTunnel(
   if (!service)
     return report(
       'does not exist',
-      'deploy the relay (docs/databases/private-databases.md), or correct spec.server.tunnel.service',
+      'deploy the relay (docs/databases/managed-services.md), or correct spec.server.tunnel.service',
     )
   const mismatch = findServiceMismatch({ ...service }, port)
   if (mismatch) return report(mismatch.message, mismatch.remedy)

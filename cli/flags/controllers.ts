@@ -158,7 +158,7 @@ function findDeliverMistake(command: DeliverCommand, { once, timeout }: OptionVa
 export function declareExpire(program: Parser, onParsed: OnParsed<ExpireCommand>): void {
   addClusterCommand(program, 'expire', {
     summary: 'Revoke all expired passwords and exit',
-    details: `See docs/people/password-expiry.md for how passwords expire.\n\n${RUNS_IN_POD} ${READS_SETTINGS}`,
+    details: `See docs/people/offboarding-and-access-reviews.md for how passwords expire.\n\n${RUNS_IN_POD} ${READS_SETTINGS}`,
     example: '--kubeconfig',
   }).action((flags) => onParsed({ is: 'expire', cluster: clusterIfNamed(flags) }))
 }

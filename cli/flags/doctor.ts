@@ -26,7 +26,7 @@ export function declareDoctor(program: Parser, onParsed: OnParsed<DoctorCommand>
   const parser = addClusterCommand(program, 'doctor', {
     summary: 'Diagnose problems in a cluster',
     details:
-      'Run this command before and after installing mintonce. It does not modify the cluster. See docs/operations/diagnosing-a-cluster.md.',
+      'Run this command before and after installing mintonce. It does not modify the cluster. See docs/operations/troubleshooting.md.',
     example: '-n shop',
     exitCodes: { 0: 'No errors found', 1: 'Errors found, or the cluster is unreachable' },
   })

@@ -31,7 +31,7 @@ export function declareImport(program: Parser, onParsed: OnParsed<ImportCommand>
   const parser = addClusterCommand(program, 'import', {
     summary: 'Migrate an existing database to mintonce',
     details:
-      'Without a subcommand, writes a migration plan to a directory and makes no other changes. Use the subcommands to verify and finish the migration. See docs/import/importing-an-existing-database.md.',
+      'Without a subcommand, writes a migration plan to a directory and makes no other changes. Use the subcommands to verify and finish the migration. See docs/databases/importing-an-existing-database.md.',
     example:
       '-n db --engine postgresql --admin-secret orders-admin --host orders --database app --name orders',
   })

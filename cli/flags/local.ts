@@ -84,7 +84,7 @@ export function declareDemo(program: Parser, onParsed: OnParsed<DemoCommand>): v
   addCommand(program, 'demo', {
     summary: 'Demonstrate minting, revoking and rotation in a sandbox',
     details:
-      'If PostgreSQL is installed, the demo runs on a temporary server. Otherwise, it runs a shorter scenario without a database. See docs/getting-started/demo.md.',
+      'If PostgreSQL is installed, the demo runs on a temporary server. Otherwise, it runs a shorter scenario without a database. See docs/getting-started/quick-start.md.',
     example: '',
     exitCodes: { 0: 'All steps passed', 1: 'A step failed' },
   })

@@ -57,7 +57,7 @@ const dryRunOption = (): Option => new Option('--dry-run', 'run all checks witho
 export function declareSweep(program: Parser, onParsed: OnParsed<SweepCommand>): void {
   addClusterCommand(program, 'sweep', {
     summary: 'Sync the account Secrets of all releases and exit',
-    details: `See docs/platform/syncing-account-secrets.md for how Secrets are kept in sync.\n\n${RUNS_IN_POD} ${READS_SETTINGS}`,
+    details: `See docs/mint-service/gitops-and-webhooks.md for how Secrets are kept in sync.\n\n${RUNS_IN_POD} ${READS_SETTINGS}`,
     example: '--kubeconfig',
   }).action((flags) => onParsed({ is: 'sweep', cluster: clusterIfNamed(flags) }))
 }
@@ -79,7 +79,7 @@ export function declareAdoptAndSeed(program: Parser, onParsed: OnParsed<AdoptOrS
     const { summary, details } = ADOPT_OR_SEED[is]
     addClusterCommand(program, is, {
       summary,
-      details: `${details} See docs/platform/restoring-a-platform.md.`,
+      details: `${details} See docs/platform/installing-on-a-platform.md.`,
       example: '-n tenant-acme --dry-run',
     })
       .addOption(dryRunOption())

@@ -21,7 +21,7 @@ export function declareRotateAdmin(program: Parser, onParsed: OnParsed<RotateAdm
   addClusterCommand(program, 'rotate-admin', {
     summary: 'Rotate the admin password of an AccountSet',
     details:
-      'If the command is interrupted, run it again to resume the rotation. See docs/databases/rotating-the-admin-password.md.',
+      'If the command is interrupted, run it again to resume the rotation. See docs/databases/admin-user.md.',
     example: 'orders -n db',
   })
     .argument('<ACCOUNTSET>', 'name of the AccountSet', setName)

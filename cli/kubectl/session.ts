@@ -327,7 +327,7 @@ const unusedTunnelWarning = (program: string, { host, port }: Tunnel): string =>
  * skip the check of the hostname.
  */
 const hostAddressAdvice = (prefix: string): string =>
-  `To verify the hostname, the tunnel's address is in PGHOSTADDR, which most Go and Node.js tools do not support. To verify only the CA, set PGSSLMODE=verify-ca before "kubectl mint". A tool that uses node-postgres needs a URL instead, with $${prefix}HOST, $${prefix}PORT and "sslmode=verify-ca&sslrootcert=$${prefix}SSLROOTCERT&uselibpqcompat=true". See docs/people/using-your-tools.md`
+  `To verify the hostname, the tunnel's address is in PGHOSTADDR, which most Go and Node.js tools do not support. To verify only the CA, set PGSSLMODE=verify-ca before "kubectl mint". A tool that uses node-postgres needs a URL instead, with $${prefix}HOST, $${prefix}PORT and "sslmode=verify-ca&sslrootcert=$${prefix}SSLROOTCERT&uselibpqcompat=true". See docs/people/connecting-with-kubectl.md`
 
 /**
  * Whether the account has a password that is neither revoked nor expired. Commands revoke their password on exit, so

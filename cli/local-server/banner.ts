@@ -35,7 +35,7 @@ export function sandboxBanner(endpoint: Endpoint, accounts: SandboxAccounts): st
     '',
     'Other tokens: tenant-viewer (read-only), pipeline (a ServiceAccount that can mint), stranger (no permissions)',
     ...(accounts.loaded.length === 0
-      ? ['To load your own ApplicationDefinition, see docs/platform/declaring-accounts.md.']
+      ? ['To load your own ApplicationDefinition, see docs/mint-service/declaring-accounts.md.']
       : []),
     `To use the kubectl plugins, add: --server ${origin} --token-file <(echo tenant-admin)`,
     ...adviseOnTls(origin),

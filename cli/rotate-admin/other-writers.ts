@@ -22,7 +22,7 @@ export function requireNoOtherWriter(secret: Secret, key: string): void {
   const writer = findWriter(secret, key)
   if (writer === undefined) return
   throw new RotationError(
-    `${name} is managed by ${writer}, which would restore the old password and lock the operator out. Move the admin credentials to a Secret that nothing else writes: see "Prerequisites" in docs/databases/rotating-the-admin-password.md`,
+    `${name} is managed by ${writer}, which would restore the old password and lock the operator out. Move the admin credentials to a Secret that nothing else writes: see "Prerequisites" in docs/databases/admin-user.md`,
   )
 }
 
@@ -38,7 +38,7 @@ export function warnOfPossibleWriters(secret: Secret, key: string): string | und
     .map(({ manager }) => `the field manager "${manager}"`)
   const writers = [...owners, ...managers]
   if (writers.length === 0) return undefined
-  return `Secret "${metadata.name}" may be managed by ${writers.join(' or ')}. If the Secret is overwritten or deleted, the only copy of the new password is lost. Back it up after this rotation, and see "Prerequisites" in docs/databases/rotating-the-admin-password.md`
+  return `Secret "${metadata.name}" may be managed by ${writers.join(' or ')}. If the Secret is overwritten or deleted, the only copy of the new password is lost. Back it up after this rotation, and see "Prerequisites" in docs/databases/admin-user.md`
 }
 
 function findWriter(secret: Secret, key: string): string | undefined {

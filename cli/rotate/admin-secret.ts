@@ -12,7 +12,7 @@ import type { Credential } from '../../src/client/client.ts'
 import { accountNames, fullName, type Login, secretOf } from '../../src/k8s/crds/login.ts'
 import type { RotateServices } from './services.ts'
 
-const PROCEDURE = '"If a Login delivers the admin Secret" in docs/operations/compromised-admin-credentials.md'
+const PROCEDURE = '"If a Login delivers the admin Secret" in docs/operations/leaked-passwords.md'
 
 /**
  * Checks whether the Login delivers an admin Secret. Returns false, after printing the reason, if the Login must not be

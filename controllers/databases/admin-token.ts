@@ -6,7 +6,7 @@ import { at } from '../../src/core/json.ts'
 import { readClaims } from '../../src/core/jwt.ts'
 import { fieldAt, type Message, message } from '../core/message.ts'
 
-const PAGE = 'docs/databases/admin-tokens.md'
+const PAGE = 'docs/databases/admin-user.md'
 
 /** Returns the expiry time of an RDS token in milliseconds, or NaN. Such a token is a presigned URL without its scheme. */
 function readRdsExpiry(token: string): number {

@@ -1,7 +1,7 @@
 /** What the status, `doctor` and `rotate-admin` advise if another cluster holds the users of an AccountSet. */
 import { type AccountSet, TAKE_OVER } from '../../src/k8s/crds/account-set.ts'
 
-export const OTHER_CLUSTER_PAGE = 'docs/operations/moving-to-another-cluster.md'
+export const OTHER_CLUSTER_PAGE = 'docs/operations/backup-and-restore.md'
 
 /** The command that takes the users over. `value` is that of `status.cluster.takeOver`. */
 const toTakeOverCommand = (

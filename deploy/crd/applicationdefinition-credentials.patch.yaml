@@ -16,7 +16,7 @@
     description: >-
       Declares the accounts for this kind of application and how their passwords are stored. The mint service serves the kind if
       this block is present. If the block contains an unknown or invalid field, all mint requests for the kind are rejected. See
-      docs/platform/declaring-accounts.md.
+      docs/mint-service/declaring-accounts.md.
     type: object
     x-kubernetes-preserve-unknown-fields: true
     required: [accounts, format]
@@ -60,7 +60,7 @@
               (RabbitMQ), `rabbitmq-sha512` (its topology operator), `redis-acl` (Redis, without `valuesPath`), `htpasswd-sha1`
               (Envoy Gateway, without `valuesPath`), `bcrypt` (basic authentication and NATS), `sha512-crypt` and `apr1` (basic
               authentication), and `plaintext`. Use `plaintext` only for engines that accept nothing else, because it allows the
-              platform to read the password. See docs/reference/account-secrets.md.
+              platform to read the password. See docs/mint-service/accounts-and-engines.md.
             type: string
             minLength: 1
           webhook:
@@ -131,7 +131,7 @@
         description: >-
           Labels for each account Secret, such as `cnpg.io/reload: "true"`, which makes the database operator detect a new
           password. Labels under `internal.cozystack.io`, `apps.cozystack.io`, `credentials.cozystack.io`,
-          `helm.toolkit.fluxcd.io`, `kubernetes.io` and `k8s.io` are rejected. See docs/databases/engines.md.
+          `helm.toolkit.fluxcd.io`, `kubernetes.io` and `k8s.io` are rejected. See docs/mint-service/accounts-and-engines.md.
         type: object
         additionalProperties:
           type: string

@@ -231,7 +231,7 @@ spec:
                 settleSeconds:
                   description: >-
                     How many seconds the controller waits between minting a password and writing the Secret, if the engine does
-                    not report when the password is applied. Defaults to 10. See docs/databases/engines.md.
+                    not report when the password is applied. Defaults to 10. See docs/mint-service/accounts-and-engines.md.
                   type: integer
                   minimum: 0
                   maximum: 3600

@@ -227,7 +227,7 @@ spec:
                         The `HOST` or `HOST:PORT` that clients connect to, such as a connection pooler. It becomes part of the
                         account address, for example `postgresql://orders.db.svc:5432/app`. Defaults to the host and port that the
                         operator connects to. A name without a dot refers to a Service in the same namespace. See
-                        docs/reference/account-secrets.md#connection-address.
+                        docs/mint-service/accounts-and-engines.md#connection-address.
                       type: string
                       maxLength: 260
                       pattern: &hostAndPort ^([-.\w]+|\[[0-9a-fA-F:.]+\])(:[1-9][0-9]{0,4})?$
@@ -251,7 +251,7 @@ spec:
                       description: >-
                         A name for this Kubernetes cluster, for clusters that share a server on purpose. With a unique name, each copy
                         of the AccountSet has its own users. Otherwise, only one cluster manages them. This field is immutable. See
-                        docs/installation/blue-green-cluster-upgrades.md.
+                        docs/operations/backup-and-restore.md.
                       type: string
                       maxLength: 63
                       pattern: &label ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
@@ -314,7 +314,7 @@ spec:
                       description: >-
                         The type of credential in the admin Secret. `password` (the default) is an ordinary password. `token` is a
                         short-lived token from a cloud provider, which a CronJob must refresh, and requires the TLS mode
-                        `verify-full` or `verify-ca`. See docs/databases/admin-tokens.md.
+                        `verify-full` or `verify-ca`. See docs/databases/admin-user.md.
                       type: string
                       maxLength: 16
                       enum: [password, token]
@@ -336,7 +336,7 @@ spec:
                     tunnel:
                       description: >-
                         The Service through which `kubectl mint` opens a tunnel to the server, such as a relay to a private
-                        database. Applications do not use it. See docs/databases/private-databases.md.
+                        database. Applications do not use it. See docs/databases/managed-services.md.
                       type: object
                       required: [service, port]
                       properties:
@@ -414,7 +414,7 @@ spec:
                         description: >-
                           The number of users. Defaults to 2 with `deliverTo`, which allows zero-downtime rotation between
                           alternating users, and to 1 otherwise. On PostgreSQL, set it to 1 if the application requires a fixed
-                          username. See docs/applications/fixed-usernames.md#use-a-single-account.
+                          username. See docs/applications/logins-and-rotation.md#use-a-single-account.
                         type: integer
                         minimum: 1
                         maximum: 2
@@ -456,7 +456,7 @@ spec:
                       maxTTL:
                         description: >-
                           The maximum TTL of a minted password, such as `30m` or `30d`. Must be at least `10s`. Mutually
-                          exclusive with `deliverTo`. See docs/people/password-expiry.md.
+                          exclusive with `deliverTo`. See docs/people/offboarding-and-access-reviews.md.
                         type: string
                         maxLength: 32
                         x-kubernetes-validations: &ttl
@@ -468,7 +468,7 @@ spec:
                           The end date of the account, as an RFC 3339 time with a zone, such as `2030-06-28T17:00:00Z`. At that time,
                           its password expires and its sessions are terminated, and no password can be minted afterward. Moving or
                           removing the date never restores a password. Mutually exclusive with `deliverTo`. See
-                          docs/people/password-expiry.md.
+                          docs/people/offboarding-and-access-reviews.md.
                         type: string
                         maxLength: 40
                         x-kubernetes-validations: &time
@@ -481,13 +481,13 @@ spec:
                       adopt:
                         description: >-
                           If true, the operator takes over an existing user. The user keeps its password until you first mint or
-                          revoke one. See docs/import/migrating-manually.md.
+                          revoke one. See docs/databases/importing-an-existing-database.md.
                         type: boolean
                       dualPassword:
                         description: >-
                           MySQL and MariaDB only. If true, the `-a` and `-b` Credentials are two passwords of a single user, and
                           the username stays the same during a rotation. This field is immutable, and mutually exclusive with
-                          `users`. See docs/databases/dual-passwords.md.
+                          `users`. See docs/applications/logins-and-rotation.md.
                         type: boolean
                       requireReason:
                         description: >-
@@ -546,7 +546,7 @@ spec:
                       maxTTL:
                         description: >-
                           The maximum TTL of a member's password, such as `8h`. Must be at least `10s`. It is required because
-                          Kubernetes cannot detect when someone leaves a group. See docs/people/password-expiry.md.
+                          Kubernetes cannot detect when someone leaves a group. See docs/people/offboarding-and-access-reviews.md.
                         type: string
                         maxLength: 32
                         x-kubernetes-validations: *ttl
@@ -554,7 +554,7 @@ spec:
                         description: >-
                           The end date of the team, as an RFC 3339 time with a zone, such as `2030-06-28T17:00:00Z`. At that time, the
                           passwords of all members expire and their sessions are terminated, and no password can be minted afterward.
-                          Moving or removing the date never restores a password. See docs/people/password-expiry.md.
+                          Moving or removing the date never restores a password. See docs/people/offboarding-and-access-reviews.md.
                         type: string
                         maxLength: 40
                         x-kubernetes-validations: *time
@@ -677,14 +677,14 @@ spec:
                       uncheckedReplicas:
                         description: >-
                           The replicas on which a revoked password and its sessions may still work, although the primary is up to
-                          date. See docs/installation/high-availability.md#an-unavailable-replica.
+                          date. See docs/installation/production-checklist.md#an-unavailable-replica.
                         type: array
                         items:
                           type: string
                       afterRevoke:
                         description: >-
                           Whether the sessions of the user were terminated. Present with `dualPassword` if this password is
-                          revoked and the user remains unlocked because it has another one. See docs/databases/dual-passwords.md.
+                          revoked and the user remains unlocked because it has another one. See docs/applications/logins-and-rotation.md.
                         type: string
                         enum: [SessionsEnded, SessionsKept]
                       sessions:
@@ -977,7 +977,7 @@ spec:
                 cluster:
                   description: >-
                     Whether this cluster holds the users. Absent until the operator has read their ownership markers and the namespace
-                    `kube-system`. See docs/reference/the-holding-cluster.md.
+                    `kube-system`. See docs/operations/backup-and-restore.md.
                   type: object
                   required: [id]
                   properties:

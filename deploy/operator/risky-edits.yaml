@@ -1,6 +1,6 @@
 # Denies an edit of an AccountSet that can break a running application, unless the same edit changes the annotation
 # credentials.cozystack.io/confirm. A revert changes the annotation back, and therefore passes too.
-# See docs/databases/changing-an-accountset.md#confirming-an-edit.
+# See docs/databases/accountsets.md#confirming-an-edit.
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
 metadata:
@@ -164,7 +164,7 @@ spec:
       messageExpression: >-
         variables.risks.join(', and ') + '. If you intend this, give the annotation credentials.cozystack.io/confirm a new value '
         + 'in the same edit, and commit it with the manifest. No part of this edit was applied, so to remove access urgently, '
-        + 'use "kubectl revoke". See docs/databases/changing-an-accountset.md'
+        + 'use "kubectl revoke". See docs/databases/accountsets.md'
       # With the default reason, Invalid, a forced apply by kubectl or Flux would delete and recreate the AccountSet.
       reason: Forbidden
 ---

@@ -1,4 +1,4 @@
-# Part of every platform variant. Apply it yourself only for a worker. See docs/platform/tenants-on-cozystack.md.
+# Part of every platform variant. Apply it yourself only for a worker. See docs/platform/cozystack.md.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 resources:

@@ -1,5 +1,5 @@
 # The admission webhooks of a platform, for a worker or a Knative Service behind HTTPS.
-# Requires an overlay that sets the URLs. See docs/platform/serverless-admission.md.
+# Requires an overlay that sets the URLs. See deploy/webhooks-by-url/README.md.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 resources:

@@ -1,4 +1,4 @@
-# Runs the worker in workerd on your own machine (docs/installation/running-as-a-worker.md). The mint service authenticates with KUBE_TOKEN and
+# Runs the worker in workerd on your own machine (docs/mint-service/running-as-a-worker.md). The mint service authenticates with KUBE_TOKEN and
 # reads the CA of the Kubernetes API from ca.crt, next to this file.
 #
 #   workerd serve -e kube=HOST:PORT config.capnp      (no https:// before HOST)

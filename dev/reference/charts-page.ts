@@ -1,4 +1,4 @@
-/** The table and the recipes of docs/applications/helm-charts.md, from cli/shared/charts. The rest of that page is written manually. */
+/** The table and the recipes of examples/helm-charts/README.md, from cli/shared/charts. The rest of that page is written manually. */
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { Document, isCollection, isPair, visit } from 'yaml'
@@ -8,7 +8,7 @@ import { describeOverride } from '../../cli/shared/charts/saved-password.ts'
 import { isObject, type Json } from '../../src/core/json.ts'
 import { anchorOf, code, listOf, table } from './markdown.ts'
 
-export const CHARTS_PAGE = 'docs/applications/helm-charts.md'
+export const CHARTS_PAGE = 'examples/helm-charts/README.md'
 
 const SECRET = 'db-login'
 const RECIPES_HEADING = '## The recipes'
@@ -47,7 +47,7 @@ function patchBlocks({ variable, deployments }: NonNullable<Recipe['usernamePatc
     return { target: { kind: 'Deployment', name }, patch }
   })
   return [
-    `The chart takes the variable ${code(variable)} from a ConfigMap, which requires [a patch](fixed-usernames.md#read-the-username-from-the-secret):`,
+    `The chart takes the variable ${code(variable)} from a ConfigMap, which requires [a patch](../../docs/applications/logins-and-rotation.md#read-the-username-from-the-secret):`,
     sample('charts-patch', { patches }),
   ]
 }
@@ -65,7 +65,7 @@ function recipeBlocks(recipe: Recipe): readonly string[] {
   ]
 }
 
-const SAVING_LINK = 'rotation-problems.md#the-application-saves-the-password'
+const SAVING_LINK = '../../docs/applications/rotation-problems.md#the-application-saves-the-password'
 
 const describePlace = ({ place }: SavedPassword): string => (place.includes(' ') ? place : code(place))
 

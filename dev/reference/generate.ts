@@ -22,7 +22,7 @@ const CONTENTS: Omit<Page, 'subject'> = {
       PAGES.map(({ file, title, subject }) => [`[${title}](${file})`, subject]),
     ),
     '`kubectl explain` shows the same descriptions of fields, as in `kubectl explain accountset.spec.server.host`.',
-    'You can also look up [the commands](commands.md), [the routes of the API](api.md), [the settings](configuration.md), and [the fields of an account Secret](account-secrets.md#fields).',
+    'You can also look up [the commands](commands.md), [the routes of the API](api.md), [the settings](configuration.md), and [the fields of an account Secret](../mint-service/accounts-and-engines.md#fields).',
   ],
 }
 

@@ -82,7 +82,7 @@ const credential: Page = {
     `${API_VERSION} ${REQUIRED}`,
     ...fieldSections(KINDS.Credential.schema),
     '## The condition Applied',
-    'The condition indicates [whether the new password works yet](../people/password-status.md#when-the-new-password-works).',
+    'The condition indicates [whether the new password works yet](../operations/troubleshooting.md#when-the-new-password-works).',
     tableByName(['reason', 'status', 'meaning'], APPLIED_REASONS),
     '## CredentialList',
     describe(KINDS.CredentialList),

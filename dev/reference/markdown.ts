@@ -62,7 +62,7 @@ export function tableByName(
 
 const CODE_SPAN = /(`[^`]*`)/
 const MARKUP = /[\\<*_[]/g
-const PAGE_PATH = /docs\/[\w/-]+\.md(#[\w-]+)?/g
+const PAGE_PATH = /(?:docs|examples|deploy)\/[\w/-]+\.md(#[\w-]+)?/g
 
 /** Returns the title of the page at `path`, followed by the heading of the section if the path has an anchor. */
 function labelOf(path: string): string {

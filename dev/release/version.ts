@@ -13,6 +13,7 @@ const FILES = [
   'examples/knative/pipeline.yaml',
   'README.md',
   'docs/**/*.md',
+  '{examples,deploy}/*/README.md',
 ]
 const CHART_FILE = 'deploy/charts/mintonce/Chart.yaml'
 const CHART_VERSIONS = /(?<=^version: |^appVersion: ")[^"\n]+/gm

@@ -1,4 +1,4 @@
-# An AccountSet for a CloudNativePG Cluster with a standby. See "Using an AccountSet" in docs/getting-started/using-cloudnativepg.md.
+# An AccountSet for a CloudNativePG Cluster with a standby. See "Using an AccountSet" in docs/databases/using-cloudnativepg.md.
 apiVersion: postgresql.cnpg.io/v1
 kind: Cluster
 metadata:

@@ -12,12 +12,12 @@ spec:
     host: cart.db.svc
     database: my_app
     tls:
-      caSecret: cart-ca # clients get this CA too: see docs/applications/connecting-your-application.md
+      caSecret: cart-ca # clients get this CA too: see examples/libraries/README.md
   accounts:
     - name: web
       privileges: [ALL]
       deliverTo: shop/cart
-      dualPassword: true # one user with two passwords (docs/databases/dual-passwords.md)
+      dualPassword: true # one user with two passwords (docs/applications/logins-and-rotation.md)
     - name: jane
       privileges: [SELECT]
       maxTTL: 1h

@@ -12,12 +12,12 @@ spec:
     host: catalog.db.svc
     database: my_app
     tls:
-      caSecret: catalog-ca # clients get this CA too: see docs/applications/connecting-your-application.md
+      caSecret: catalog-ca # clients get this CA too: see examples/libraries/README.md
   accounts:
     - name: web
       privileges: [ALL]
       deliverTo: shop/catalog
-      dualPassword: true # one user with two passwords (docs/databases/dual-passwords.md)
+      dualPassword: true # one user with two passwords (docs/applications/logins-and-rotation.md)
     - name: jane
       privileges: [SELECT]
       maxTTL: 1h

@@ -1,4 +1,4 @@
-# The admin Secret, and the permission to update it. See docs/databases/admin-tokens.md.
+# The admin Secret, and the permission to update it. See docs/databases/admin-user.md.
 apiVersion: v1
 kind: Secret
 metadata: { name: orders-admin, namespace: db }

@@ -1,4 +1,4 @@
-# See docs/databases/recipes-for-other-services.md#qdrant. The API key is the password; Qdrant does not accept hashes.
+# See examples/any-cluster/README.md#qdrant. The API key is the password; Qdrant does not accept hashes.
 # The pod does not start until a password is minted.
 # Qdrant reads the key only at startup and must be restarted after minting or revoking. Stakater Reloader does this.
 # Without it, the old key works until you run: kubectl rollout restart statefulset/vectors-qdrant

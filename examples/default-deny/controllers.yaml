@@ -1,5 +1,5 @@
 # Allows the egress of the AccountSet operator and the Login controller in a namespace with a default-deny policy
-# (docs/installation/network-policies.md).
+# (docs/installation/production-checklist.md).
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:

@@ -1,5 +1,5 @@
 # Lets the AccountSet operator reach the database servers in a namespace with a default-deny policy. Without that
-# policy, this one would lock out all other clients (docs/installation/network-policies.md).
+# policy, this one would lock out all other clients (docs/installation/production-checklist.md).
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:

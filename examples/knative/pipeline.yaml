@@ -1,5 +1,5 @@
 # A pod that calls the mint service on Knative, as a pipeline would. It belongs to examples/getting-started.
-# See docs/installation/running-on-knative.md.
+# See docs/mint-service/running-on-knative.md.
 apiVersion: v1
 kind: ServiceAccount
 metadata: { name: pipeline, namespace: db }

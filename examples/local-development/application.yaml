@@ -1,4 +1,4 @@
-# A kind of application, a release with two users, and a ServiceAccount that can mint their passwords. See docs/installation/running-as-a-worker.md.
+# A kind of application, a release with two users, and a ServiceAccount that can mint their passwords. See docs/mint-service/running-as-a-worker.md.
 apiVersion: v1
 kind: Namespace
 metadata:

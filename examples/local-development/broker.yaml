@@ -1,4 +1,4 @@
-# A new kind of application, and one instance with two users. See docs/platform/declaring-accounts.md.
+# A new kind of application, and one instance with two users. See docs/mint-service/declaring-accounts.md.
 apiVersion: cozystack.io/v1alpha1
 kind: ApplicationDefinition
 metadata: { name: broker }

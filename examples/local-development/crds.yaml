@@ -1,4 +1,4 @@
-# Minimal CRDs for a development cluster that has neither Cozystack nor Flux. See docs/installation/running-as-a-worker.md.
+# Minimal CRDs for a development cluster that has neither Cozystack nor Flux. See docs/mint-service/running-as-a-worker.md.
 #
 # Use only `kubectl create` with this file. The real CRDs have the same names: `kubectl apply` would overwrite them, and
 # `kubectl delete` would delete them together with every definition and release.

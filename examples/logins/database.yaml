@@ -44,7 +44,7 @@ spec:
   storage: { size: 1Gi }
   bootstrap:
     initdb:
-      postInitSQL: # what either account creates belongs to app (docs/databases/postgresql-roles.md)
+      postInitSQL: # what either account creates belongs to app (docs/databases/using-cloudnativepg.md)
         - CREATE ROLE "web-a" IN ROLE app; ALTER ROLE "web-a" SET role = app
         - CREATE ROLE "web-b" IN ROLE app; ALTER ROLE "web-b" SET role = app
   managed:

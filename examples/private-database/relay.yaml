@@ -1,4 +1,4 @@
-# Forwards people's tunnels to one database outside the cluster. See docs/databases/private-databases.md.
+# Forwards people's tunnels to one database outside the cluster. See docs/databases/managed-services.md.
 apiVersion: v1
 kind: ConfigMap
 metadata: { name: orders-relay, namespace: db }

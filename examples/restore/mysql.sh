@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # Prints the SQL that restores the rows of a mysqldump or mariadb-dump file. Pipe it to the client.
-# The tables are loaded into DATABASE_restore, from which mysql.sql copies them. See docs/people/using-your-tools.md.
+# The tables are loaded into DATABASE_restore, from which mysql.sql copies them. See docs/people/connecting-with-kubectl.md.
 set -euo pipefail
 export LC_ALL=C
 

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # Restores a pg_dump archive into the database that the PG* variables name, in one transaction.
-# postgresql.sql keeps the current owners, privileges, triggers and policies. See docs/people/using-your-tools.md.
+# postgresql.sql keeps the current owners, privileges, triggers and policies. See docs/people/connecting-with-kubectl.md.
 set -euo pipefail
 
 usage() {

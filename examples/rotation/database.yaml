@@ -35,7 +35,7 @@ spec:
   storage: { size: 1Gi }
   bootstrap:
     initdb:
-      postInitSQL: # what web creates belongs to app (docs/databases/postgresql-roles.md)
+      postInitSQL: # what web creates belongs to app (docs/databases/using-cloudnativepg.md)
         - CREATE ROLE web IN ROLE app; ALTER ROLE web SET role = app
   managed:
     roles:

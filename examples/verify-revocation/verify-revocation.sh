@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # Verifies that revoking a password locks its user out of your own database server.
-# See docs/databases/verifying-your-server.md. Works with bash 3.2, which macOS ships.
+# See docs/databases/managed-services.md. Works with bash 3.2, which macOS ships.
 
 # A trace would print the passwords, and `allexport` would pass them to every program.
 set +o xtrace +o allexport +o errexit -o nounset

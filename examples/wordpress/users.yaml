@@ -15,7 +15,7 @@ spec:
   accounts:
     - name: web # an application: blog.web-a and blog.web-b are two passwords of one user
       username: wordpress
-      dualPassword: true # see docs/databases/dual-passwords.md
+      dualPassword: true # see docs/applications/logins-and-rotation.md
       access: owner
       deliverTo: shop/blog
     - name: jane # a person: blog.jane

@@ -2,7 +2,7 @@
 # Include it in an overlay:
 #   resources: [../../knative]
 #   components: [../../knative/eventing]
-# See docs/platform/syncing-account-secrets.md for details, including what to do if the authentication-oidc feature is disabled.
+# See docs/mint-service/gitops-and-webhooks.md for details, including what to do if the authentication-oidc feature is disabled.
 apiVersion: kustomize.config.k8s.io/v1alpha1
 kind: Component
 resources:

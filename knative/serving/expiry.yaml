@@ -1,4 +1,4 @@
-# Revokes expired passwords (docs/people/password-expiry.md). It calls the Kubernetes API directly, which lets the mint service stay
+# Revokes expired passwords (docs/people/offboarding-and-access-reviews.md). It calls the Kubernetes API directly, which lets the mint service stay
 # scaled to zero.
 apiVersion: batch/v1
 kind: CronJob

@@ -1,5 +1,5 @@
 /**
- * The syntax that each client uses for the TLS mode and the CA file. See docs/applications/connecting-your-application.md
+ * The syntax that each client uses for the TLS mode and the CA file. See examples/libraries/README.md
  * for which clients have been tested.
  */
 import { checksCertificate, type TlsMode } from './client-tls.ts'

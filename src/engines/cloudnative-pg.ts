@@ -143,7 +143,7 @@ function describeMembership(loginRole: string): Remark {
       : `give ${role} an entry with "login: false" in managed.roles once nothing logs in as it, or remove the membership`
   return remark(
     `is for a member of the role ${role}, which can log in, so the account can set that role's password and keep it after revocation`,
-    `${advice} (docs/databases/postgresql-roles.md)`,
+    `${advice} (docs/databases/using-cloudnativepg.md)`,
   )
 }
 

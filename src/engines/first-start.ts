@@ -17,7 +17,7 @@ export const firstStart: EngineOperator = {
     READERS.has(key) &&
       remark(
         `if this is the password of ${READERS.get(key)}'s administrator, it is read at the first start only, and minting or revoking later has no effect`,
-        `change it in ${READERS.get(key)}, as docs/databases/recipes-for-other-services.md shows`,
+        `change it in ${READERS.get(key)}, as examples/any-cluster/README.md shows`,
       ),
   ],
 }

@@ -1,5 +1,5 @@
 /**
- * Loads the server's bundle with V8's code cache, so that a start compiles nothing (docs/contributing/adr/0005-optimize-cold-starts-at-build-time.md).
+ * Loads the server's bundle with V8's code cache, so that a start compiles nothing (docs/contributing/design-decisions.md).
  * Node's own compile cache cannot ship in an image: it belongs to one user and one model of CPU.
  */
 import { Script } from 'node:vm'

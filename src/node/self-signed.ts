@@ -1,5 +1,5 @@
 /**
- * Certificates without cert-manager (docs/contributing/adr/0010-issue-certificates-without-cert-manager.md). The pods share one CA in a
+ * Certificates without cert-manager (docs/contributing/design-decisions.md). The pods share one CA in a
  * Secret. Each pod signs its own serving certificate, and writes it to the files that its servers read.
  */
 import { createPrivateKey, type KeyObject, X509Certificate } from 'node:crypto'

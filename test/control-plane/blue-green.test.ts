@@ -1,4 +1,4 @@
-/** docs/installation/blue-green-cluster-upgrades.md, with two real API servers, their controllers and one real database. The tests build on each other. */
+/** docs/operations/backup-and-restore.md, with two real API servers, their controllers and one real database. The tests build on each other. */
 import { readFile, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
@@ -103,8 +103,8 @@ beforeAll(async () => {
       .replace(/orders\.web-[ab]/g, (name) => (blueAccounts.includes(name) ? name : 'orders.web'))
     return `PATH=${plugins.bin}:$PATH\n${moved}`
   }
-  page = await follow('docs/installation/blue-green-cluster-upgrades.md', both, toScenario)
-  inGreen = await follow('docs/operations/moving-to-another-cluster.md', green.place.plane, toScenario)
+  page = await follow('docs/operations/backup-and-restore.md', both, toScenario)
+  inGreen = await follow('docs/operations/backup-and-restore.md', green.place.plane, toScenario)
   cleanups.push(page.remove, inGreen.remove)
 }, LONG.timeout)
 

@@ -22,7 +22,7 @@ import { type OidcIssuer, startIssuer } from './oidc-issuer.ts'
 
 /** The pages about CI and curl, in front of a real kube-apiserver with its own RBAC. */
 
-const PAGE = 'docs/applications/minting-from-pipelines-and-code.md'
+const PAGE = 'docs/mint-service/minting-with-curl.md'
 const CREDENTIALS = `/apis/${GROUP}/v1alpha1/namespaces/default/credentials`
 const WEB = `${CREDENTIALS}/orders.web`
 

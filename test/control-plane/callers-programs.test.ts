@@ -83,7 +83,7 @@ describe.each(CALLERS)('$topic', ({ topic, blocks, program, folder, unknown, ref
   let standIn: string
 
   beforeAll(async () => {
-    page = await follow('docs/applications/client-libraries.md', {
+    page = await follow('examples/libraries/README.md', {
       ...aggregated.plane,
       kubeconfig: kubeconfigs.jane,
     })
@@ -279,7 +279,7 @@ print(issued.password)
 }
 
 test('Go: go vet passes', async () => {
-  const page = await follow('docs/applications/client-libraries.md', aggregated.plane)
+  const page = await follow('examples/libraries/README.md', aggregated.plane)
   try {
     await succeed('go', ['vet', './...'], { cwd: join(page.folder, 'examples/go-client') })
   } finally {

@@ -9,7 +9,7 @@ import { follow } from '../support/pages/follow.ts'
 import type { RunningEntry } from '../support/processes/entry.ts'
 import { type QuickStart, startQuickStart } from './quick-start.ts'
 
-const PAGE = 'docs/applications/minting-from-pipelines-and-code.md'
+const PAGE = 'docs/mint-service/minting-with-curl.md'
 
 let cluster: QuickStart
 let entry: RunningEntry

@@ -14,7 +14,7 @@ import { goTools } from '../support/tools/go.ts'
 import { program } from '../support/tools/programs.ts'
 import { answering, NO_ANSWERS, pausedBefore } from './kubectl-between.ts'
 
-/** OpenTofu's own program does what `docs/applications/external-secrets-and-terraform.md#terraform` says, against a real kube-apiserver. */
+/** OpenTofu's own program does what `docs/mint-service/gitops-and-webhooks.md#terraform` says, against a real kube-apiserver. */
 
 const SECRETS = '/api/v1/namespaces/default/secrets'
 
@@ -36,7 +36,7 @@ beforeAll(async () => {
   await declareReadmeAccount(admin)
   const set = Object.entries(MANNERS).map(([name, value]) => `export ${name}=${value}\n`)
   page = await follow(
-    'docs/applications/external-secrets-and-terraform.md',
+    'docs/mint-service/gitops-and-webhooks.md',
     aggregated.plane,
     (block) => `PATH=${openTofu}:$PATH\n${set.join('')}${block}`,
   )

@@ -35,9 +35,9 @@ function listPermissions({ roleRef, subjects, metadata: { namespace } }: Anythin
   })
 }
 
-test('docs/reference/permissions.md lists every permission that the overlay keeps, and the operator has only two', async () => {
+test('docs/operations/security-and-permissions.md lists every permission that the overlay keeps, and the operator has only two', async () => {
   const rows = rowsOf(
-    await readPage('docs/reference/permissions.md#cluster-wide-permissions'),
+    await readPage('docs/operations/security-and-permissions.md#cluster-wide-permissions'),
     /`tokenreviews`/,
   )
   const listed = rows.map(

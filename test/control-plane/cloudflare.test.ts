@@ -16,7 +16,7 @@ import { expectConfined } from './confined.ts'
 import { type OidcIssuer, startIssuer } from './oidc-issuer.ts'
 import { type QuickStart, startQuickStart } from './quick-start.ts'
 
-const PAGE = 'docs/installation/running-on-cloudflare.md'
+const PAGE = 'deploy/cloudflare/README.md'
 const CREDENTIALS = '/apis/core.cozystack.io/v1alpha1/namespaces/db/credentials'
 const SUBJECT = 'worker:WORKER_ID'
 const TOKEN_SECONDS = 20

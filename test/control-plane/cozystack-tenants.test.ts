@@ -1,4 +1,4 @@
-/** docs/platform/tenants-on-cozystack.md, with the shipped webhooks. The Cozystack API server is simulated. */
+/** docs/platform/cozystack.md, with the shipped webhooks. The Cozystack API server is simulated. */
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { TENANT } from '../../cli/sandbox/example.ts'
 import { GROUP } from '../contract/backend.ts'
@@ -13,7 +13,7 @@ import { type Followed, follow } from '../support/pages/follow.ts'
 import { accepts } from '../support/passwords/verify.ts'
 import { api, backend, releases, send, useWebhooks } from './webhooked.ts'
 
-const PAGE = 'docs/platform/tenants-on-cozystack.md'
+const PAGE = 'docs/platform/cozystack.md'
 const DEFINITIONS = '/apis/cozystack.io/v1alpha1/applicationdefinitions'
 const CHOSEN = 'chosen-by-the-tenant'
 

@@ -398,7 +398,7 @@ test("the page's resource name finds our Credential next to Cozystack's resource
 
 test('every command on the three Cozystack pages was run', () => {
   expect(page.left()).toEqual([])
-  const left = ['docs/platform/forking-the-cozystack-charts.md', 'docs/platform/cozystack-1-8.md']
+  const left = ['examples/cozystack/README.md', 'docs/platform/cozystack.md']
     .flatMap(fencesOf)
     .flatMap(({ mark, id }) => (id && (mark === 'cluster' || mark === 'served') && !ran.has(id) ? id : []))
   // standalone.test.ts runs this one.

@@ -35,7 +35,7 @@ async function blockOfPostgres(plane: ControlPlane): Promise<object | undefined>
   return (await read(plane, 'applicationdefinition', 'postgres')).spec.credentials
 }
 
-describe('docs/platform/upgrading-and-uninstalling.md', () => {
+describe('docs/platform/installing-on-a-platform.md', () => {
   const IN = ['-n', 'mintonce']
   const BOTH = ['deploy/apiserver', 'knative']
   const TAG = 'deploy/image/kustomization.yaml'
@@ -86,7 +86,7 @@ describe('docs/platform/upgrading-and-uninstalling.md', () => {
     plane = await startControlPlane()
     await applyPlatform(plane)
     before = await everything(plane)
-    page = await follow('docs/platform/upgrading-and-uninstalling.md', plane)
+    page = await follow('docs/platform/installing-on-a-platform.md', plane)
     ;[port = 0] = await freePorts(1)
     await onLoopback(page.folder, port)
     await install()

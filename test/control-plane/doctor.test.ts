@@ -148,7 +148,7 @@ test('with a default-deny policy, the guide and the printed patches allow every 
     'resolving hostnames, reaching databases on port 5432',
   )
 
-  const page = await follow('docs/installation/network-policies.md', plane)
+  const page = await follow('docs/installation/production-checklist.md', plane)
   onTestFinished(page.remove)
   await page.run('#network-allow-controllers')
   await page.run('#network-allow-database')

@@ -1,5 +1,5 @@
 /**
- * docs/import/importing-an-existing-database.md for each layout of a database: `mintonce import` and its printed steps, a rotation, and a
+ * docs/databases/importing-an-existing-database.md for each layout of a database: `mintonce import` and its printed steps, a rotation, and a
  * team. The cluster is that of import-shop.ts.
  */
 import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest'

@@ -18,8 +18,8 @@ let page: Followed
 beforeAll(async () => {
   plane = await startControlPlane()
   await applyPlatform(plane)
-  page = await follow('docs/platform/syncing-account-secrets.md', plane)
-  // As docs/platform/installing-with-knative.md has made it.
+  page = await follow('docs/mint-service/gitops-and-webhooks.md', plane)
+  // As docs/platform/installing-on-a-platform.md has made it.
   const installed = join(page.folder, 'overlay/knative')
   await mkdir(installed, { recursive: true })
   await writeFile(join(installed, 'kustomization.yaml'), JSON.stringify({ resources: ['../../knative'] }))

@@ -13,7 +13,7 @@ import { CLUSTER_LOCAL, type KnativePlace, startKnativePlace } from './knative-p
 import { logsIn, SOON } from './leak-holder.ts'
 
 const LOGIN_PAGE = 'docs/applications/gitops-and-helm-hooks.md'
-const WEBHOOK_PAGE = 'docs/applications/external-secrets-and-terraform.md#external-secrets'
+const WEBHOOK_PAGE = 'docs/mint-service/gitops-and-webhooks.md#external-secrets'
 const AUDIENCE = '--audience mintonce'
 
 const stops: (() => unknown)[] = []

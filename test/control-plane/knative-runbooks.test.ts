@@ -21,7 +21,6 @@ import { type OidcIssuer, startIssuer } from './oidc-issuer.ts'
 
 const RUNBOOKS = [
   'docs/operations/leaked-passwords.md',
-  'docs/operations/compromised-admin-credentials.md',
   'docs/people/offboarding-and-access-reviews.md',
 ]
 /** The prefix of groups in the reference's example of a token issuer. */
@@ -148,8 +147,8 @@ describe('the replacement for kubectl get credentials', () => {
 
   test.each([
     ...RUNBOOKS.filter((page) => page.startsWith('docs/operations/')),
-    'docs/people/password-status.md',
-    'docs/people/password-expiry.md',
+    'docs/operations/troubleshooting.md',
+    'docs/people/offboarding-and-access-reviews.md',
     'docs/databases/tls-for-clients.md',
   ])('is linked from %s', async (page) => {
     expect(await readText(page)).toContain('#without-an-apiservice)')

@@ -198,7 +198,7 @@ describe('docs/people/connecting-with-kubectl.md and its reference', () => {
   const passwords: string[] = []
   // The commands of the reference run in the same clone, because the guide has built the plugins there.
   const leftInReference = new Set(
-    fencesOf('docs/reference/how-the-kubectl-plugins-work.md')
+    fencesOf('docs/people/connecting-with-kubectl.md')
       .filter(({ mark }) => mark === 'cluster' || mark === 'served')
       .map(({ id }) => id),
   )
@@ -256,12 +256,12 @@ describe('docs/people/connecting-with-kubectl.md and its reference', () => {
   })
 })
 
-test('the commands in docs/people/password-status.md work', async () => {
+test('the commands in docs/operations/troubleshooting.md work', async () => {
   const secrets = '/api/v1/namespaces/default/secrets'
   await declareReadmeAccount(admin)
   onTestFinished(async () => void (await admin.remove(`${secrets}/orders.web.account`)))
   const withPlugins = (block: string) => `PATH="${plugins.bin}:$PATH"\n${block}`
-  const page = await follow('docs/people/password-status.md', aggregated.plane, withPlugins)
+  const page = await follow('docs/operations/troubleshooting.md', aggregated.plane, withPlugins)
   onTestFinished(page.remove)
 
   const [printed, credential = ''] = (await page.run('#credentials-example')).split(/^(?=apiVersion:)/m)

@@ -1,5 +1,5 @@
 /**
- * docs/operations/leaked-passwords.md, docs/operations/compromised-admin-credentials.md and `mintonce rotate`, with a real API server,
+ * docs/operations/leaked-passwords.md, docs/operations/leaked-passwords.md and `mintonce rotate`, with a real API server,
  * the Login controller, the operator and real databases.
  */
 import { readFile, writeFile } from 'node:fs/promises'
@@ -112,7 +112,7 @@ beforeAll(async () => {
     return `PATH=${plugins.bin}:$PATH\nNEW_PASSWORD=${NEW_ADMIN_PASSWORD}\n${moved}`
   }
   page = await follow('docs/operations/leaked-passwords.md', place.plane, adapt)
-  adminPage = await follow('docs/operations/compromised-admin-credentials.md', place.plane, adapt)
+  adminPage = await follow('docs/operations/leaked-passwords.md', place.plane, adapt)
   await Promise.all([start('deliver'), start('operator')])
 })
 afterAll(async () => {
@@ -425,7 +425,7 @@ describe.each(SERVERS)('on $engine', (kind) => {
     const standIn = `kubectl() {
       if [ "$3" = exec ]; then PGPASSWORD=${password} ${psql} -U dba my_app; else command kubectl "$@"; fi
     }`
-    const recipe = await follow('docs/operations/terminating-sessions.md', place.plane, (block) => {
+    const recipe = await follow('docs/databases/using-cloudnativepg.md', place.plane, (block) => {
       const moved = block.replace(/^namespace=.*/, `namespace=${db} cluster=orders account=jane owner=app`)
       return `PATH=${plugins.bin}:$PATH\n${standIn}\n${moved}`
     })

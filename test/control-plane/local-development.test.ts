@@ -1,4 +1,4 @@
-/** Follows "With kind" in docs/installation/running-as-a-worker.md, on a kube-apiserver that starts without CRDs. */
+/** Follows "With kind" in docs/mint-service/running-as-a-worker.md, on a kube-apiserver that starts without CRDs. */
 import { readFile, symlink } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
 import { afterAll, beforeAll, expect, test } from 'vitest'

@@ -1,4 +1,4 @@
-/** docs/applications/parallel-jobs.md, judged by what the databases accept. Each test has its own identity. */
+/** docs/mint-service/minting-with-curl.md, judged by what the databases accept. Each test has its own identity. */
 import { mkdtemp } from 'node:fs/promises'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'

@@ -26,13 +26,13 @@ beforeAll(async () => {
 })
 afterAll(() => backend?.stop())
 
-describe('docs/platform/restoring-a-platform.md', () => {
+describe('docs/platform/installing-on-a-platform.md', () => {
   let tenant: Tenant
   let page: Followed
   let password: string
   let before: Anything
   beforeAll(async () => {
-    page = await follow('docs/platform/restoring-a-platform.md', api.plane, (block) =>
+    page = await follow('docs/platform/installing-on-a-platform.md', api.plane, (block) =>
       `export PATH="$PWD/bin:$PATH"\n${block}`
         .replace('npm ci && ', '')
         .replaceAll('tenant-acme', tenant.namespace),

@@ -1,4 +1,4 @@
-/** The chart's value and the overlay of docs/databases/rotating-the-admin-password.md. test/plain-node/4-operator/admin-password.test.ts runs the CronJob. */
+/** The chart's value and the overlay of docs/databases/admin-user.md. test/plain-node/4-operator/admin-password.test.ts runs the CronJob. */
 import { mkdir, writeFile } from 'node:fs/promises'
 import { dirname, join, relative } from 'node:path'
 import { afterAll, beforeAll, expect, test, vi } from 'vitest'

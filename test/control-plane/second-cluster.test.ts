@@ -1,5 +1,5 @@
 /**
- * docs/operations/moving-to-another-cluster.md and the restore into a new cluster, with two real API servers and one real
+ * docs/operations/backup-and-restore.md and the restore into a new cluster, with two real API servers and one real
  * database. The operator in green is restricted to its namespaces. The tests build on each other.
  */
 import { cp } from 'node:fs/promises'
@@ -72,7 +72,7 @@ async function startCluster(namespaces: readonly string[]) {
   cleanups.push(() => operator.stop())
 
   const toPlace = (block: string) => `PATH=${plugins.bin}:$PATH\n${block.replace(/-n db|-A\b/g, `-n ${db}`)}`
-  const moving = await follow('docs/operations/moving-to-another-cluster.md', plane, toPlace)
+  const moving = await follow('docs/operations/backup-and-restore.md', plane, toPlace)
   const backup = await follow('docs/operations/backup-and-restore.md', plane, toPlace)
   cleanups.push(moving.remove, backup.remove)
 

@@ -11,7 +11,7 @@ let page: Followed
 beforeAll(async () => {
   plane = await startControlPlane()
   await applyForeignCrds(plane)
-  page = await follow('docs/installation/running-on-knative.md', plane)
+  page = await follow('docs/mint-service/running-on-knative.md', plane)
 })
 afterAll(() => Promise.all([page?.remove(), plane?.stop()]))
 

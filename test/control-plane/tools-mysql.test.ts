@@ -1,4 +1,4 @@
-/** The MySQL recipes of docs/people/using-your-tools.md. The user also has a local server, and a `~/.my.cnf` for it. */
+/** The MySQL recipes of docs/people/connecting-with-kubectl.md. The user also has a local server, and a `~/.my.cnf` for it. */
 import { readFile, writeFile } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'

@@ -1,5 +1,5 @@
 /**
- * A laptop and a production database, for docs/people/using-your-tools.md. The AccountSet `db/orders` is reached through
+ * A laptop and a production database, for docs/people/connecting-with-kubectl.md. The AccountSet `db/orders` is reached through
  * a real tunnel. As in the production checklist, its clients use `verify-full`, and its certificate names only the Service.
  */
 import { spawn } from 'node:child_process'

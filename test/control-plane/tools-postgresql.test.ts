@@ -1,4 +1,4 @@
-/** The PostgreSQL recipes of docs/people/using-your-tools.md, with the real tools. The user also has a local server. */
+/** The PostgreSQL recipes of docs/people/connecting-with-kubectl.md, with the real tools. The user also has a local server. */
 import { mkdir, symlink, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import pg from 'pg'

@@ -1,4 +1,4 @@
-/** The dump and restore recipes of docs/people/using-your-tools.md, on MySQL and MariaDB. `tools-mysql.test.ts` runs them. */
+/** The dump and restore recipes of docs/people/connecting-with-kubectl.md, on MySQL and MariaDB. `tools-mysql.test.ts` runs them. */
 import { readFile, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { beforeAll, beforeEach, expect, test } from 'vitest'

@@ -1,4 +1,4 @@
-/** The dump and restore recipes of docs/people/using-your-tools.md. A superuser's `pg_dump` shows what they have changed. */
+/** The dump and restore recipes of docs/people/connecting-with-kubectl.md. A superuser's `pg_dump` shows what they have changed. */
 import { readFile, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest'

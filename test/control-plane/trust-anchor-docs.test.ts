@@ -23,7 +23,7 @@ beforeAll(async () => {
   const { plane, admin, ca } = anchored
   await applyForeignCrds(plane)
   page = await follow('docs/platform/publishing-ca-certificates.md', plane)
-  // As docs/platform/installing-with-knative.md has made it.
+  // As docs/platform/installing-on-a-platform.md has made it.
   const installed = join(page.folder, 'overlay/knative')
   await mkdir(installed, { recursive: true })
   await writeFile(join(installed, 'kustomization.yaml'), JSON.stringify({ resources: ['../../knative'] }))

@@ -1,4 +1,4 @@
-/** docs/platform/serverless-admission.md, with kube-apiserver and no part of mintonce except the worker. */
+/** deploy/webhooks-by-url/README.md, with kube-apiserver and no part of mintonce except the worker. */
 import { once } from 'node:events'
 import { copyFile, mkdtemp, readFile, rm, writeFile } from 'node:fs/promises'
 import { createServer } from 'node:http'

@@ -1,5 +1,5 @@
 /**
- * "Using the commands" in docs/installation/running-as-a-worker.md. The worker runs in workerd behind a TLS proxy, with
+ * "Using the commands" in docs/mint-service/running-as-a-worker.md. The worker runs in workerd behind a TLS proxy, with
  * a real API server, both controllers and PostgreSQL, and without an APIService.
  */
 import { cp, readFile, writeFile } from 'node:fs/promises'

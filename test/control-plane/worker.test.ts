@@ -120,7 +120,7 @@ describe('workerd with what deploy/workerd configures', () => {
     return created
   }
 
-  /** The lines of docs/installation/running-as-a-worker.md, on a port that is free. */
+  /** The lines of docs/mint-service/running-as-a-worker.md, on a port that is free. */
   async function startAsDocumented(...ids: readonly BlockId[]) {
     const lines = codeOf(...ids)
     expect(lines).toContain('npx workerd serve ')

@@ -17,7 +17,7 @@ import { type Postgres, startPostgres } from './postgres.ts'
 
 /** Follows the page with the real External Secrets Operator, kube-apiserver and PostgreSQL. */
 
-const PAGE = 'docs/applications/external-secrets-and-terraform.md'
+const PAGE = 'docs/mint-service/gitops-and-webhooks.md'
 const NAMESPACE = 'default'
 const MINTER = `system:serviceaccount:${NAMESPACE}:orders-minter`
 const IN = ['-n', NAMESPACE]

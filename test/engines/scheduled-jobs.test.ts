@@ -1,4 +1,4 @@
-/** docs/databases/scheduled-jobs.md, with the real pg_cron and an imitation of TimescaleDB's list of jobs. */
+/** examples/restore/README.md, with the real pg_cron and an imitation of TimescaleDB's list of jobs. */
 import { mkdtemp, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'

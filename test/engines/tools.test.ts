@@ -1,4 +1,4 @@
-/** docs/databases/dumps-and-migrations.md, the dumps of docs/people/using-your-tools.md, and the hidden table of docs/databases/access-levels.md. The operator makes the users, and the plugin's code starts the tools. */
+/** examples/restore/README.md, the dumps of docs/people/connecting-with-kubectl.md, and the hidden table of docs/databases/access-levels.md. The operator makes the users, and the plugin's code starts the tools. */
 import { spawn } from 'node:child_process'
 import { dirname, join } from 'node:path'
 import { expect, onTestFinished, test } from 'vitest'

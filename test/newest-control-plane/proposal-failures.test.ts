@@ -1,5 +1,5 @@
 /**
- * The twelve failure cases of the Cozystack proposal, numbered in its order. docs/platform/declaring-accounts.md links to it
+ * The twelve failure cases of the Cozystack proposal, numbered in its order. docs/mint-service/declaring-accounts.md links to it
  * and explains where the results differ. The tests stand in for Flux and the engines, which test/platform-node runs.
  */
 import { hash } from 'node:crypto'

@@ -45,7 +45,7 @@ const busyPod = () =>
   })
 
 test('a rolling update loses no responses', async () => {
-  const page = await open('docs/platform/upgrading-and-uninstalling.md')
+  const page = await open('docs/platform/installing-on-a-platform.md')
   onTestFinished(page.remove)
   const failures = await underMints(async () => {
     const old = await pods()

@@ -160,7 +160,7 @@ describe('CloudNativePG, with examples/postgres-chart', () => {
   })
 })
 
-test('the cluster accepts the manifests of docs/platform/declaring-accounts.md', async () => {
+test('the cluster accepts the manifests of docs/mint-service/declaring-accounts.md', async () => {
   await apply(
     [codeOf('#definitions-definition'), codeOf('#definitions-release')].join('---\n'),
     '--dry-run=server',

@@ -64,14 +64,14 @@ describe('docs/platform/installing-on-a-platform.md', () => {
     )
   })
 
-  test('the command line works in a pod, as described in docs/platform/restoring-a-platform.md', async () => {
+  test('the command line works in a pod, as described in docs/platform/installing-on-a-platform.md', async () => {
     const script = codeOf('#restore-in-a-pod')
     expect(await succeed('bash', ['-ec', script])).toContain('postgres-orders.web.account')
   })
 
   test('the plugins mint and revoke', async () => {
     const calling = await open(
-      'docs/applications/minting-from-pipelines-and-code.md',
+      'docs/mint-service/minting-with-curl.md',
       (block) => `${block.replaceAll('orders.web', `postgres-orders.web -n ${TENANT}`)}cat orders.password`,
     )
     onTestFinished(calling.remove)

@@ -1,4 +1,4 @@
-/** docs/installation/running-on-knative.md, with the default settings of Knative. The tests build on each other. */
+/** docs/mint-service/running-on-knative.md, with the default settings of Knative. The tests build on each other. */
 import { cp, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest'
@@ -13,7 +13,7 @@ import { command } from '../support/processes/command.ts'
 import { startProgram } from '../support/processes/program.ts'
 import { ownBuild } from '../support/tools/own-build.ts'
 
-const PAGE = 'docs/installation/running-on-knative.md'
+const PAGE = 'docs/mint-service/running-on-knative.md'
 const MINT_SERVICE = '-n mintonce pods -l serving.knative.dev/service=mintonce'
 const PIPELINE = 'system:serviceaccount:db:pipeline'
 const REJECTED = 'password authentication failed'

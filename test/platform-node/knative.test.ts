@@ -50,7 +50,7 @@ async function tokenOf(path: string, id: BlockId): Promise<string> {
 beforeAll(async () => {
   await installKnativeServing()
   page = await installOnKnative()
-  token = await tokenOf('docs/platform/installing-with-knative.md', '#knative-token')
+  token = await tokenOf('docs/platform/installing-on-a-platform.md', '#knative-token')
 })
 afterAll(async () => {
   await page?.remove()
@@ -96,7 +96,7 @@ test('scales to zero, and the first documented request starts a pod and returns 
 
 test.each([
   ['docs/reference/api.md', '#api-tokens'],
-  ['docs/installation/running-as-a-worker.md', '#worker-token'],
+  ['docs/mint-service/running-as-a-worker.md', '#worker-token'],
 ] as const)('the token of %s is accepted', async (path, id) => {
   await kubectl('create serviceaccount pipeline')
   await kubectl('create rolebinding pipeline --clusterrole=mintonce:view --serviceaccount=default:pipeline')

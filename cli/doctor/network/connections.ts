@@ -1,4 +1,4 @@
-/** The connections that the components need (docs/installation/network-policies.md). */
+/** The connections that the components need (docs/installation/production-checklist.md). */
 
 import { isIP } from 'node:net'
 import { readEndpoint } from '../../../controllers/databases/admin-secret/endpoint.ts'

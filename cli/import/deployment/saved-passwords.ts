@@ -80,7 +80,7 @@ export function setAsideSavingClients(all: readonly Client[], users: readonly Us
     const application = first && findUnmovable(first)
     if (!application) continue
     const isAdmin = users.some(({ name, isAdministrator }) => name === username && isAdministrator)
-    const reason = `${application.title} in ${titleOf(first.workload)} has saved the password of ${username} in ${application.place}, and import knows no setting that replaces it. A new password would lock it out. Make it read the password from a variable, and write its entry manually: see docs/import/migrating-manually.md#clients-that-import-cannot-move.`
+    const reason = `${application.title} in ${titleOf(first.workload)} has saved the password of ${username} in ${application.place}, and import knows no setting that replaces it. A new password would lock it out. Make it read the password from a variable, and write its entry manually: see docs/databases/importing-an-existing-database.md#clients-that-import-cannot-move.`
     exclusions.push({ username, clients: isAdmin ? unmovable : own, reason })
   }
   const excluded = new Set(exclusions.flatMap(({ clients }) => clients))

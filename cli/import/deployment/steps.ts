@@ -83,7 +83,7 @@ const fluxTitleOf = (flux: Name): string => `the Flux HelmRelease ${flux.namespa
  * post-renderers.
  */
 const FORCE_UPGRADE =
-  'If Flux does not upgrade the release, force it: see docs/import/helm-and-gitops.md#flux.'
+  'If Flux does not upgrade the release, force it: see docs/databases/importing-an-existing-database.md#flux.'
 
 function describeFluxChange({ values, patches }: HelmDeployment, flux: Name, folder: string): string {
   const file = pathIn(folder, fluxFileOf(flux))

@@ -129,7 +129,7 @@ function findBystander(
 }
 
 export const SIDECAR_ADVICE =
-  'Give that sidecar its own user: see docs/import/helm-and-gitops.md#a-metrics-sidecar.'
+  'Give that sidecar its own user: see docs/databases/importing-an-existing-database.md#a-metrics-sidecar.'
 
 function findDoubtfulCopy(copies: readonly Copy[]): Reason | undefined {
   const copy = copies.find(({ doubt }) => doubt)

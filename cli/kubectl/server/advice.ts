@@ -55,7 +55,7 @@ export async function adviseOnKnative(
   return [
     `${situation} Call it directly, with a ServiceAccount that has the permission in place of SERVICE_ACCOUNT and NAMESPACE:`,
     `  ${toDirectCommand(invocation, body)}`,
-    'For a token from your identity provider, see docs/installation/running-on-knative.md.',
+    'For a token from your identity provider, see docs/mint-service/running-on-knative.md.',
   ]
 }
 

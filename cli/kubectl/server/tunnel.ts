@@ -34,7 +34,7 @@ export async function openServerTunnel(
       error instanceof KubectlError && error.exitCode !== EXIT.unknown ? error.exitCode : EXIT.unavailable
     const advice =
       exitCode === EXIT.forbidden
-        ? 'The tunnel requires permission to forward ports to the gateway: see "Tunnels to the mint service" in docs/reference/how-the-kubectl-plugins-work.md. Without it, use an exposed HTTPS address'
+        ? 'The tunnel requires permission to forward ports to the gateway: see "Tunnels to the mint service" in docs/people/connecting-with-kubectl.md. Without it, use an exposed HTTPS address'
         : 'Check --server and your kubeconfig, or use an exposed HTTPS address'
     const service = `${target.namespace}/${target.name}`
     throw new ServerError(

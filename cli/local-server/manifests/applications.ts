@@ -122,5 +122,5 @@ function adviseOnSources(object: Json): string {
   const shown = sources.map((source) =>
     own(source, 'kind') === 'Webhook' ? 'a webhook' : JSON.stringify(source),
   )
-  return `change spec.values, or the account sources of the definition ${quote(name)}, which are ${shortList(shown)}. See docs/platform/declaring-accounts.md#account-sources`
+  return `change spec.values, or the account sources of the definition ${quote(name)}, which are ${shortList(shown)}. See docs/mint-service/declaring-accounts.md#account-sources`
 }

@@ -19,7 +19,7 @@ interface ReadOptions {
 
 const NOT_STARTED = 'the sandbox was not started, because of the errors above'
 const NOTHING_TO_LOAD =
-  'the files have no ApplicationDefinition, HelmRelease, CredentialTemplate or account Secret: see docs/platform/declaring-accounts.md and docs/databases/accounts.md'
+  'the files have no ApplicationDefinition, HelmRelease, CredentialTemplate or account Secret: see docs/mint-service/declaring-accounts.md and docs/mint-service/accounts-and-engines.md'
 const NO_ACCOUNT_REMAINS =
   'the sandbox was not started, because the files have no accounts without the skipped objects: correct one of those'
 

@@ -1,10 +1,10 @@
 /** Types that describe a public Helm chart and its application. The table of charts is in `charts.ts`. */
 import type { Json } from '../../../src/core/json.ts'
 
-/** The server in the examples of docs/applications/helm-charts.md. */
+/** The server in the examples of examples/helm-charts/README.md. */
 export const POSTGRES_HOST = 'postgres.db.svc'
 
-/** The usual effects of a rotation. docs/applications/helm-charts.md defines them. */
+/** The usual effects of a rotation. examples/helm-charts/README.md defines them. */
 export const ROTATION = {
   zeroDowntime: 'No downtime',
   restart: 'A restart',
@@ -16,7 +16,7 @@ export const ROTATION = {
 export type ValuePath = string
 
 export interface Chart {
-  /** The heading in docs/applications/helm-charts.md. */
+  /** The heading in examples/helm-charts/README.md. */
   readonly title: string
   /** The `name` in Chart.yaml. Several publishers may use the same one. */
   readonly name: string
@@ -30,7 +30,7 @@ export interface Chart {
   readonly savedPassword?: SavedPassword
   /** The labels of Deployments that get the credentials from another pod when they start, and not from a Secret. */
   readonly indirectClients?: (release: string) => Readonly<Record<string, string>>
-  /** Paragraphs of Markdown for docs/applications/helm-charts.md. */
+  /** Paragraphs of Markdown for examples/helm-charts/README.md. */
   readonly notes?: readonly string[]
 }
 

@@ -1,4 +1,4 @@
-/** The known charts. This table drives `mintonce import`, `mintonce check` and docs/applications/helm-charts.md. */
+/** The known charts. This table drives `mintonce import`, `mintonce check` and examples/helm-charts/README.md. */
 import { BITNAMI_CHARTS } from './bitnami.ts'
 import { type Chart, POSTGRES_HOST, ROTATION } from './chart.ts'
 
@@ -103,8 +103,8 @@ const OTHER_CHARTS: readonly Chart[] = [
     indirectClients: (release) => ({ release, component: 'jobservice' }),
     notes: [
       'The chart puts the username into a ConfigMap, and a variable of the container overrides it.',
-      "Harbor's job service gets its credentials from the core when it starts, and does not reference the Secret. The Login controller therefore does not restart it, and the Login [waits for its sessions](rotation-problems.md#rotation-is-waiting-for-sessions). When the Login reports `WaitingForSessions`, restart the Deployment `RELEASE-jobservice`. Do not give this Login a schedule: if the job service happens to have no session, the rotation revokes its password.",
-      'Leave `enableMigrateHelmHook` off, or [patch](fixed-usernames.md#read-the-username-from-the-secret) `POSTGRESQL_USERNAME` into its Job, which accepts no extra variables.',
+      "Harbor's job service gets its credentials from the core when it starts, and does not reference the Secret. The Login controller therefore does not restart it, and the Login [waits for its sessions](../../docs/applications/rotation-problems.md#rotation-is-waiting-for-sessions). When the Login reports `WaitingForSessions`, restart the Deployment `RELEASE-jobservice`. Do not give this Login a schedule: if the job service happens to have no session, the rotation revokes its password.",
+      'Leave `enableMigrateHelmHook` off, or [patch](../../docs/applications/logins-and-rotation.md#read-the-username-from-the-secret) `POSTGRESQL_USERNAME` into its Job, which accepts no extra variables.',
     ],
   },
   {
@@ -126,7 +126,7 @@ const OTHER_CHARTS: readonly Chart[] = [
     },
     notes: [
       "`database.username` must be empty, or the container gets two variables of the same name. This chart's `extraEnv` is a string.",
-      'If you revoke the password after a leak, [this StatefulSet needs your help](../operations/leaked-passwords.md#application-passwords).',
+      'If you revoke the password after a leak, [this StatefulSet needs your help](../../docs/operations/leaked-passwords.md#application-passwords).',
     ],
   },
   {
@@ -319,7 +319,7 @@ const OTHER_CHARTS: readonly Chart[] = [
       bundledIf: { 'postgresql.enabled': true },
     },
     notes: [
-      'The chart writes the username into a file that no variable overrides. [Keep one account](fixed-usernames.md#use-a-single-account): give the entry `users: 1`, and list only `main.app` in the Login. Synapse also needs a database with the locale `C`, which you must create yourself.',
+      'The chart writes the username into a file that no variable overrides. [Keep one account](../../docs/applications/logins-and-rotation.md#use-a-single-account): give the entry `users: 1`, and list only `main.app` in the Login. Synapse also needs a database with the locale `C`, which you must create yourself.',
     ],
   },
   {

@@ -3,7 +3,7 @@
  * no common syntax, so a setting is recognized by its words.
  */
 
-export const RECIPES = 'docs/applications/connecting-your-application.md'
+export const RECIPES = 'examples/libraries/README.md'
 
 /** The form of the keys `uri` and `jdbc-uri` on PostgreSQL, which takes the options `sslmode` and `sslrootcert`. */
 export const POSTGRESQL_URI = /^(jdbc:)?postgres(ql)?:\/\//

@@ -33,7 +33,7 @@ const CAUSES: readonly Cause[] = [
   { codes: ['42704'], says: /idle_session_timeout/, is: 'notPrepared', remedy: 'The operator needs PostgreSQL 14 or newer.' },
   { codes: ['08P01'], says: /startup parameter|statement pooling/, is: 'loginRefused', remedy: message`This looks like a pooler. Set ${fieldAt('server.host')} to the server itself, and ${fieldAt('server.clientHost')} to the pooler.` },
 
-  { codes: ['53300'], routine: 'InitializeSessionUserId', is: 'connectionLimit', remedy: 'Raise the CONNECTION LIMIT of the admin user. For the number of connections, see docs/reference/the-operator-and-the-server.md#connections.' },
+  { codes: ['53300'], routine: 'InitializeSessionUserId', is: 'connectionLimit', remedy: 'Raise the CONNECTION LIMIT of the admin user. For the number of connections, see docs/reference/database-users.md#connections.' },
   { codes: ['53300'], routine: 'CheckMyDatabase', is: 'full', remedy: message`Raise its CONNECTION LIMIT, or ${SET_ADMIN_DATABASE}.` },
   { codes: ['53300'], is: 'full', remedy: 'Terminate some sessions. To keep a connection free for the operator, see reserved_connections in docs/databases/admin-user.md.' },
   { codes: ['53200'], routine: 'LockAcquireExtended', atLogin: true, is: 'full', remedy: FULL_LOCK_TABLE },

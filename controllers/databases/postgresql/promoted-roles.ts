@@ -43,4 +43,4 @@ export async function findPromotedRoles(context: DatabaseContext): Promise<reado
 }
 
 export const warnOfPromotedRole = ({ name, causes, statements }: PromotedRole): string =>
-  `The role ${identifier(name)} counts as an administrator, because it ${causes.join(' and ')}. The operator cannot safely give read and write the tables of an administrator: see docs/reference/privileges-of-the-access-levels.md#administrators. Move the work that needs this privilege to a separate entry, and run as a superuser: ${printSql(statements)}`
+  `The role ${identifier(name)} counts as an administrator, because it ${causes.join(' and ')}. The operator cannot safely give read and write the tables of an administrator: see docs/databases/access-levels.md#administrators. Move the work that needs this privilege to a separate entry, and run as a superuser: ${printSql(statements)}`

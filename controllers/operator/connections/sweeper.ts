@@ -155,6 +155,6 @@ function rememberRereads(users: readonly DesiredUser[]): () => readonly DesiredU
 function withIdleWarning(endpoint: Endpoint, clients: Clients, pooled: PooledClient): Endpoint {
   if (!clients.exceedsIdleLimit(pooled)) return endpoint
   const limit = idleLimitOf(pooled.client)
-  const warning = `The AccountSets on the server ${nameOf(endpoint)} use more than ${limit} different admin credentials or connection settings, and the operator keeps only ${limit} connections open, a quarter of max_connections. If the server runs out of connections, a revocation may have to wait for a free one. Raise max_connections, or let these AccountSets share a connection: see docs/reference/the-operator-and-the-server.md#connections.`
+  const warning = `The AccountSets on the server ${nameOf(endpoint)} use more than ${limit} different admin credentials or connection settings, and the operator keeps only ${limit} connections open, a quarter of max_connections. If the server runs out of connections, a revocation may have to wait for a free one. Raise max_connections, or let these AccountSets share a connection: see docs/reference/database-users.md#connections.`
   return { ...endpoint, warning: endpoint.warning ? `${endpoint.warning} ${warning}` : warning }
 }

@@ -139,7 +139,7 @@ function findWithheldRoles(
 }
 
 const warnOfWithheldRole = (role: string): string =>
-  `The operator withholds the role ${JSON.stringify(role)} from this user. It grants a role together with access: write only after checking that the user could not both create objects and modify an admin's tables. See docs/reference/privileges-of-the-access-levels.md#threat-model.`
+  `The operator withholds the role ${JSON.stringify(role)} from this user. It grants a role together with access: write only after checking that the user could not both create objects and modify an admin's tables. See docs/databases/access-levels.md#threat-model.`
 
 /**
  * Returns the steps that grant and revoke privileges, and warns of those that the operator has not granted. The marker

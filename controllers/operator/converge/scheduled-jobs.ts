@@ -7,7 +7,7 @@ import { rolesOf } from './privileges.ts'
 
 type Entry = DesiredUser | DesiredTeam
 
-const REMEDY = 'Run such jobs as a separate role: see docs/databases/scheduled-jobs.md.'
+const REMEDY = 'Run such jobs as a separate role: see examples/restore/README.md.'
 
 /**
  * Whether the entry is a user that is or will be locked: one of two partners, a team member or a revoked user. Rotating a
@@ -45,7 +45,7 @@ export function warnBeforeLocking(all: readonly ScheduledJobs[], role: string): 
   const jobs = all.filter((each) => each.role === role).map(describe)
   if (jobs.length === 0) return []
   return [
-    `It has ${jobs.join(', and ')}, which would stop if the role could not log in. Replace its jobs first: see docs/databases/scheduled-jobs.md.`,
+    `It has ${jobs.join(', and ')}, which would stop if the role could not log in. Replace its jobs first: see examples/restore/README.md.`,
   ]
 }
 

@@ -164,4 +164,4 @@ spec:
             summary: "The admin password of AccountSet {{ $labels.namespace }}/{{ $labels.accountset }} was last rotated {{ $value | humanizeDuration }} ago."
             description: >-
               Check the CronJob that runs `mintonce rotate-admin` and the logs of its last Job, then run `mintonce doctor`.
-              See docs/databases/rotating-the-admin-password.md#monitoring and docs/operations/troubleshooting.md.
+              See docs/databases/admin-user.md#monitoring and docs/operations/troubleshooting.md.

@@ -1,5 +1,5 @@
 # Keeps account Secrets in sync with their applications if the mint service misses a change. See
-# docs/platform/restoring-a-platform.md for when to suspend it.
+# docs/platform/installing-on-a-platform.md for when to suspend it.
 apiVersion: batch/v1
 kind: CronJob
 metadata:

@@ -1,4 +1,4 @@
-# The admission webhooks for HelmReleases. See docs/platform/syncing-account-secrets.md#admission-webhooks.
+# The admission webhooks for HelmReleases. See docs/mint-service/gitops-and-webhooks.md#admission-webhooks.
 #
 # They apply only to the kinds listed below. Use an overlay to list the kinds whose ApplicationDefinition has
 # spec.credentials. If no pod is ready, creating such an application or changing its values fails. Other writes are not

@@ -11,7 +11,7 @@ export const ACCOUNT_SET_REASONS: Readonly<Record<Reason, string>> = {
   UserFailed:
     'A user or a team is `Failed`. A team fails before any password is minted if one of its roles does not exist.',
   AddressPending:
-    'Every user is applied, but clients [keep their previous address](../databases/changing-an-accountset.md#changing-the-address), usually because the new database does not exist.',
+    'Every user is applied, but clients [keep their previous address](../databases/accountsets.md#changing-the-address), usually because the new database does not exist.',
   AdminSecretUnusable: "The admin Secret or the CA's Secret is missing, or lacks a key.",
   Unreachable: 'The server does not accept the connection.',
   TimedOut: 'The server does not respond in time.',
@@ -23,6 +23,6 @@ export const ACCOUNT_SET_REASONS: Readonly<Record<Reason, string>> = {
   NotPrepared:
     'The admin user [lacks a privilege](../databases/admin-user.md#troubleshooting-missing-privileges), even one that is required only for a future revocation, the server is too old, or a database is missing, either on a new server or with `createDatabase`. The message explains the fix.',
   OtherCluster:
-    '[Another cluster holds the users](../operations/moving-to-another-cluster.md), so this one applies no password or revocation. In a separate environment, create the AccountSet again with `clusterName`. In a replacement, run the command in the message to take the users over.',
+    '[Another cluster holds the users](../operations/backup-and-restore.md#moving-to-another-cluster), so this one applies no password or revocation. In a separate environment, create the AccountSet again with `clusterName`. In a replacement, run the command in the message to take the users over.',
   CallFailed: 'A call to the Kubernetes API has failed, such as the write of an account Secret.',
 }

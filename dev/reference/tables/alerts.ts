@@ -30,7 +30,7 @@ export const ALERT_CONDITIONS: Readonly<Record<string, string>> = {
   MintonceLoginPasswordOld:
     'The schedule of a Login should have replaced its password more than 7 days ago, even if the schedule is suspended. Logins without a schedule never trigger it',
   MintonceAdminPasswordOld:
-    '[`mintonce rotate-admin`](../databases/rotating-the-admin-password.md) last changed an admin password more than 35 days ago. Passwords that it has never rotated do not trigger it',
+    '[`mintonce rotate-admin`](../databases/admin-user.md#rotating-the-admin-password) last changed an admin password more than 35 days ago. Passwords that it has never rotated do not trigger it',
   MintonceExpiryJobFailing:
     'Only on Knative. The `mintonce-expiry` CronJob exists, but has not succeeded in the last 3 minutes. This alert requires kube-state-metrics',
 }

@@ -14,7 +14,7 @@ export const APPLIED_REASONS: Readonly<Record<Applied['reason'], Row>> = {
   ],
   Pending: [
     'False',
-    'The operator has not applied it yet. If this persists, check that the operator is running and that the Secret has [its label](../databases/engines.md#using-a-database-operator), such as `cnpg.io/reload`.',
+    'The operator has not applied it yet. If this persists, check that the operator is running and that the Secret has [its label](../mint-service/accounts-and-engines.md#using-a-database-operator), such as `cnpg.io/reload`.',
   ],
   Failed: [
     'False',

@@ -75,13 +75,13 @@ export const EVENTS = {
     AccountSecretMissing: [
       'Warning',
       'A user of a deployed release has no Secret.',
-      'Mint, [convert](../platform/converting-applications.md) or [seed](../platform/syncing-account-secrets.md#seeding-without-admission-webhooks). The annotation `credentials.cozystack.io/seed` [automates seeding](../platform/syncing-account-secrets.md#seeding-users-that-are-added-later).',
+      'Mint, [convert](../platform/converting-applications.md) or [seed](../mint-service/gitops-and-webhooks.md#seeding-without-admission-webhooks). The annotation `credentials.cozystack.io/seed` [automates seeding](../mint-service/gitops-and-webhooks.md#seeding-users-that-are-added-later).',
     ],
     AccountSecretUnsound: ['Warning', "The Secret's value is not a valid verifier.", 'Mint.'],
     AccountSecretLeftover: [
       'Warning',
       "A Secret of an earlier release has the account's name.",
-      'Mint or revoke. After a restore, [adopt it](../platform/restoring-a-platform.md#restoring-a-backup-without-marks).',
+      'Mint or revoke. After a restore, [adopt it](../platform/installing-on-a-platform.md#restoring-a-backup-without-marks).',
     ],
     AccountSecretForeign: [
       'Warning',
@@ -96,17 +96,17 @@ export const EVENTS = {
     UserRemoved: [
       'Warning',
       'A user was removed from an application, and its password may still work.',
-      '[Revoke the password](../platform/syncing-account-secrets.md#removing-an-account).',
+      '[Revoke the password](../mint-service/gitops-and-webhooks.md#removing-an-account).',
     ],
     AccountSecretOrphaned: [
       'Warning',
       'The release is gone, and someone may know the password.',
-      'Delete the Secret, or [adopt it](../platform/restoring-a-platform.md).',
+      'Delete the Secret, or [adopt it](../platform/installing-on-a-platform.md#restoring-a-platform).',
     ],
     ValuesNotWired: [
       'Warning',
       '`spec.valuesFrom` does not match the accounts, because the release has missed admission.',
-      '[Add the kind to the webhooks](../platform/syncing-account-secrets.md#adding-a-kind), and update the release.',
+      '[Add the kind to the webhooks](../mint-service/gitops-and-webhooks.md#adding-a-kind), and update the release.',
     ],
     AccountRefused: [
       'Warning',

@@ -39,13 +39,13 @@ export const FAILURE_CODES = {
     PasswordReplaced:
       'The password of `spec.preconditions.id` has already been revoked or replaced. [A cleanup](api.md#revoking-only-your-own-password) can treat this as success.',
     NoFreeSlot:
-      'All of your [slots](../applications/parallel-jobs.md) in the team are in use, or other requests took them first. It is safe to retry.',
+      'All of your [slots](../mint-service/minting-with-curl.md#parallel-jobs) in the team are in use, or other requests took them first. It is safe to retry.',
     DeliveryMismatch:
       "The request and the account's Secret [do not name the same Login](../applications/logins-and-rotation.md#authorizing-a-login). Retrying does not help.",
     EndDatePassed:
-      'The [end date](../people/password-expiry.md#setting-an-end-date) of the account or team has passed.',
+      'The [end date](../people/offboarding-and-access-reviews.md#setting-an-end-date) of the account or team has passed.',
     ExpiryUnavailable:
-      'The password would have an expiry time that [cannot be enforced](account-secrets.md#when-a-ttl-is-rejected).',
+      'The password would have an expiry time that [cannot be enforced](../mint-service/accounts-and-engines.md#when-a-ttl-is-rejected).',
     SecretForeign: "The account's Secret belongs to something else.",
     SecretImmutable: "The account's Secret is immutable.",
     SecretTerminating: "The account's Secret is being deleted.",
@@ -63,7 +63,7 @@ export const FAILURE_CODES = {
     KubeError: 'The Kubernetes API is failing.',
     KubeUnauthenticated: "Kubernetes rejects mintonce's own token.",
     KubeForbidden:
-      'The mint service lacks a permission. [An API server that has just restarted](../contributing/adr/0012-expiry.md#when-the-api-server-restarts) also denies requests briefly.',
+      'The mint service lacks a permission. [An API server that has just restarted](../contributing/design-decisions.md#when-the-api-server-restarts) also denies requests briefly.',
     KubeNotServed: 'The cluster lacks an API group that mintonce needs.',
     KubeExpired: 'The position of a list or watch is too old.',
     KubeInvalid: 'Kubernetes rejected a call as invalid.',

@@ -20,7 +20,7 @@ export const LOG_EVENTS = {
     expired: ['info', 'A password has expired and was revoked.'],
     expiry_failed: [
       'warn or error',
-      '[Overdue passwords](../people/password-expiry.md#overdue-passwords) may still work.',
+      '[Overdue passwords](../people/offboarding-and-access-reviews.md#overdue-passwords) may still work.',
     ],
     login: ['info or warn', 'The Login controller has taken a step for a Login.'],
     account_set: ['info or warn', 'The operator has written an Event for an AccountSet.'],
@@ -45,7 +45,7 @@ export const LOG_EVENTS = {
     serving_certificate_read: ['info', 'mintonce has loaded its certificate.'],
     request_header_read: [
       'info',
-      "mintonce has loaded the cluster's settings for [the front proxy](permissions.md#the-front-proxy).",
+      "mintonce has loaded the cluster's settings for [the front proxy](../operations/security-and-permissions.md#the-front-proxy).",
     ],
     issuer_keys_read: ['info', "mintonce has loaded an OIDC issuer's keys."],
   },
@@ -94,7 +94,7 @@ export const LOG_EVENTS = {
     metrics_failed: ['error', 'mintonce could not answer a scrape. Please report this as a bug.'],
     clock_differs: [
       'warn',
-      "mintonce's clock differs from the API server's. See [Clock skew](account-secrets.md#clock-skew).",
+      "mintonce's clock differs from the API server's. See [Clock skew](../mint-service/accounts-and-engines.md#clock-skew).",
     ],
   },
   sync: {

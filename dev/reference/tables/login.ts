@@ -26,7 +26,7 @@ export const READY_REASONS: Readonly<Record<State['reason'], Advice>> = {
   WaitingForHelper: ['Another controller process may be in the middle of a delivery.', 'Wait a few seconds.'],
   WaitingForEngine: [
     'The engine has not applied a new password or a revocation yet.',
-    "If this persists, check that the operator is running and that the account's Secret has [the operator's label](../databases/engines.md#using-a-database-operator).",
+    "If this persists, check that the operator is running and that the account's Secret has [the operator's label](../mint-service/accounts-and-engines.md#using-a-database-operator).",
   ],
   WaitingForRollout: [
     'A rotation of the only account is due, but the new pods of a Deployment or StatefulSet are not ready. The password is unchanged.',
@@ -59,7 +59,7 @@ export const READY_REASONS: Readonly<Record<State['reason'], Advice>> = {
   Invalid: ['The schedule or the time zone is wrong. Deliveries and requests still work.', 'Correct it.'],
   SecretUnusable: [
     'The Secret does not belong to this Login, holds the admin password of an AccountSet, cannot be changed, or was rejected as invalid by the API server.',
-    'Follow the message. You can [hand over an existing Secret](../import/migrating-manually.md#take-over-an-existing-secret).',
+    'Follow the message. You can [hand over an existing Secret](../databases/importing-an-existing-database.md#take-over-an-existing-secret).',
   ],
   Revoked: [
     'Someone has revoked the active account. The schedule does not undo that.',
@@ -77,7 +77,7 @@ export const ROTATABLE_REASONS: Readonly<Record<'NoObstacle' | Obstacle['reason'
     FixedUsername: [
       "A workload takes the password from the Secret, but not the username, as in the Harbor, Authelia and Temporal charts. Or it takes both, but also has the username of one account as the literal value of a variable, as in Bitnami's WordPress.",
       'Yes, if the workload does not take the username. That does not apply if both accounts have the same username. With the format `plaintext` it only warns, because the value may be an API key that needs no username.',
-      'See [Fixed usernames](../applications/fixed-usernames.md).',
+      'See [Fixed usernames](../applications/logins-and-rotation.md#fixed-usernames).',
     ],
     StaleKey: [
       'Someone has added a key to the Secret that contains the password. A rotation would not update that key.',
@@ -85,12 +85,12 @@ export const ROTATABLE_REASONS: Readonly<Record<'NoObstacle' | Obstacle['reason'
       'Add the key to `spec.secret.data`.',
     ],
     RestartRefused: [
-      "The API server rejects a dry run of the restart. One cause is a mutating webhook: [the controller's admission policy](permissions.md#login-controller) allows only the restart, and denies the webhook's other changes.",
+      "The API server rejects a dry run of the restart. One cause is a mutating webhook: [the controller's admission policy](../operations/security-and-permissions.md#login-controller) allows only the restart, and denies the webhook's other changes.",
       'With one account.',
       "Exempt the controller's updates from the webhook. Or use two accounts, and restart the workload manually.",
     ],
     ManualRestart: [
-      'A restart would not replace the pods. The workload is paused, has the update strategy `OnDelete` or a partition, or belongs to [Knative](rotation.md#applications-that-run-on-knative) or to [an operator that may undo the restart](rotation.md#workloads-that-an-operator-controls). It may also be an [Argo Rollout that cannot be restarted](../applications/argo-rollouts.md#troubleshooting).',
+      'A restart would not replace the pods. The workload is paused, has the update strategy `OnDelete` or a partition, or belongs to [Knative](rotation.md#applications-that-run-on-knative) or to [an operator that may undo the restart](rotation.md#workloads-that-an-operator-controls). It may also be an [Argo Rollout that cannot be restarted](../applications/gitops-and-helm-hooks.md#troubleshooting).',
       'With one account. Another controller causes only a warning, because it may replace the pods itself.',
       "Use two accounts. During a rotation, follow the Login's message.",
     ],
@@ -112,7 +112,7 @@ export const ROTATABLE_REASONS: Readonly<Record<'NoObstacle' | Obstacle['reason'
     NoReaders: [
       'No pod, workload or CronJob reads the password from the Secret. The Login stays ready, so that a GitOps tool can still create the workload.',
       'Unless `overlapSeconds` is set or the rotation is requested.',
-      'See [A copy of the Secret](../applications/rotation-without-restarts.md#the-application-reads-a-copy-of-the-secret).',
+      'See [A copy of the Secret](../applications/logins-and-rotation.md#the-application-reads-a-copy-of-the-secret).',
     ],
     DowntimeOnRestart: [
       'A restart stops the last pod of a workload before its replacement is ready. The workload has the strategy `Recreate` or a `maxUnavailable` that covers all replicas, or is a StatefulSet with one replica.',

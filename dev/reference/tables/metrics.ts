@@ -31,7 +31,7 @@ export const METRICS = {
       type: 'histogram',
       labels: ['engine'],
       meaning:
-        'The time until [a new password works](../people/password-status.md#when-the-new-password-works). A pod measures it only if a caller waits or watches there.',
+        'The time until [a new password works](../operations/troubleshooting.md#when-the-new-password-works). A pod measures it only if a caller waits or watches there.',
     },
     mintonce_open_waits: {
       type: 'gauge',
@@ -43,7 +43,7 @@ export const METRICS = {
     },
     mintonce_overdue_passwords: {
       type: 'gauge',
-      meaning: 'Passwords that have [expired](../people/password-expiry.md) but are not revoked yet.',
+      meaning: 'Passwords that have [expired](../people/offboarding-and-access-reviews.md#password-expiry) but are not revoked yet.',
     },
     mintonce_expiry_last_look_timestamp_seconds: {
       type: 'gauge',
@@ -163,7 +163,7 @@ export const METRICS = {
       type: 'gauge',
       labels: ['namespace', 'accountset', 'source'],
       meaning:
-        'Time since [`mintonce rotate-admin`](../databases/rotating-the-admin-password.md#monitoring) changed the admin password (`source="rotation"`), or else since the admin Secret was created (`source="creation"`).',
+        'Time since [`mintonce rotate-admin`](../databases/admin-user.md#monitoring) changed the admin password (`source="rotation"`), or else since the admin Secret was created (`source="creation"`).',
     },
     mintonce_accountset_operator_ready: {
       type: 'gauge',
@@ -179,5 +179,5 @@ export const LABELS = {
   code: 'The HTTP status.',
   outcome: '`ok`, or a failure such as `kube_conflict`.',
   certificate: '`serving` or `ca`.',
-  kind: "Empty, unless the account belongs to an application, as in [some other installations](../platform/declaring-accounts.md). It is then the application's kind, or `other` after the first 100 kinds.",
+  kind: "Empty, unless the account belongs to an application, as in [some other installations](../mint-service/declaring-accounts.md). It is then the application's kind, or `other` after the first 100 kinds.",
 }

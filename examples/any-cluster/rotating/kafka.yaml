@@ -1,4 +1,4 @@
-# Two alternating Kafka users, for Strimzi 1.2.0 and the namespace "default". See docs/databases/recipes-for-other-services.md.
+# Two alternating Kafka users, for Strimzi 1.2.0 and the namespace "default". See examples/any-cluster/README.md.
 # The Kafka "events" needs the User Operator, and "authentication: { type: scram-sha-512 }" on every listener.
 # If authorization is enabled, give both KafkaUsers the same ACLs.
 apiVersion: v1

@@ -1,4 +1,4 @@
-# OpenSearch with one Secret per user and two alternating users, for the namespace "default". See docs/databases/recipes-for-other-services.md.
+# OpenSearch with one Secret per user and two alternating users, for the namespace "default". See examples/any-cluster/README.md.
 #
 # First create two Secrets with ca.crt, tls.crt and a PKCS #8 tls.key, from a CA that signs nothing else:
 # logs-tls for the server (also valid for localhost, and as a client), and logs-admin-tls for a client with the subject

@@ -1,4 +1,4 @@
-# For a fork of the Cozystack MongoDB chart: see docs/platform/forking-the-cozystack-charts.md.
+# For a fork of the Cozystack MongoDB chart: see examples/cozystack/README.md.
 apiVersion: cozystack.io/v1alpha1
 kind: ApplicationDefinition
 metadata:

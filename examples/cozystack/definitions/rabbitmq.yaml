@@ -1,4 +1,4 @@
-# For a fork of the Cozystack RabbitMQ chart, with version 1.20 or later of the topology operator: see docs/platform/forking-the-cozystack-charts.md.
+# For a fork of the Cozystack RabbitMQ chart, with version 1.20 or later of the topology operator: see examples/cozystack/README.md.
 apiVersion: cozystack.io/v1alpha1
 kind: ApplicationDefinition
 metadata:

@@ -1,6 +1,6 @@
 #!/bin/bash
 # Removes the PostgreSQL roles that have the comment COMMENT and are not among the NAMEs. Their data is kept.
-# For the init job of a forked Cozystack Postgres chart: see docs/platform/forking-the-cozystack-charts.md.
+# For the init job of a forked Cozystack Postgres chart: see examples/cozystack/README.md.
 #
 # Usage: remove-roles.sh COMMENT [NAME...]
 # It connects as a superuser, using PGHOST, PGUSER, PGPASSWORD and PGDATABASE.

@@ -1,5 +1,5 @@
 # Installs mintonce for two namespaces only: db has the AccountSets, and shop has the Logins. Both must exist.
-# Apply this overlay instead of deploy/complete, which serves all namespaces. See docs/installation/restricting-namespaces.md.
+# Apply this overlay instead of deploy/complete, which serves all namespaces. See docs/installation/installing.md.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 resources:

@@ -1,4 +1,4 @@
-# These replace the cluster-wide bindings. For the purpose of each role, see docs/installation/restricting-namespaces.md.
+# These replace the cluster-wide bindings. For the purpose of each role, see docs/installation/installing.md.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding
 metadata:

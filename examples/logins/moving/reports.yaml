@@ -1,4 +1,4 @@
-# Follow docs/import/migrating-manually.md#an-application-that-reads-its-roles-secret,
+# Follow docs/databases/importing-an-existing-database.md#an-application-that-reads-its-roles-secret,
 # which also sets this account's role and locks app.
 apiVersion: v1
 kind: Secret

@@ -174,7 +174,7 @@ function describeSpec(
 }
 
 const OVERDUE =
-  'the password is overdue: if this lasts, revoke it, and see "Overdue passwords" in docs/people/password-expiry.md'
+  'the password is overdue: if this lasts, revoke it, and see "Overdue passwords" in docs/people/offboarding-and-access-reviews.md'
 
 /**
  * Applies the end date, which may have been set after the password was minted. Once the operator has ended the password,

@@ -66,7 +66,7 @@ export function findLegacyPasswords(
     return {
       reason: 'LegacyPassword',
       message: `Secret ${secret.metadata.name} still holds a password for ${listUsers(held)}. ${UNLESS}, a minted password does not work and revoking has no effect`,
-      remedy: `switch to a chart that reads them (docs/platform/forking-the-cozystack-charts.md), and finish the conversion (docs/platform/converting-applications.md)`,
+      remedy: `switch to a chart that reads them (examples/cozystack/README.md), and finish the conversion (docs/platform/converting-applications.md)`,
     }
   })
 }

@@ -1,4 +1,4 @@
-/** One mistake in each row, and what the team sees afterwards. docs/databases/changing-an-accountset.md lists those with an outage. */
+/** One mistake in each row, and what the team sees afterwards. docs/databases/accountsets.md lists those with an outage. */
 import { CONFIRM_ANNOTATION } from '../../../controllers/core/confirmation.ts'
 import { freePorts } from '../../support/processes/ports.ts'
 import type { Application, Edit } from './application.ts'

@@ -1,6 +1,6 @@
 /**
  * Each test runs an attack with which an account once gained a more privileged role, and shows that it fails. Together
- * with `threat-model.ts` and `privilege-drift.ts`, they are the evidence for "Threat model" in docs/reference/privileges-of-the-access-levels.md.
+ * with `threat-model.ts` and `privilege-drift.ts`, they are the evidence for "Threat model" in docs/databases/access-levels.md.
  */
 
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'

@@ -1,4 +1,4 @@
-/** The table under "Threat model" in docs/reference/privileges-of-the-access-levels.md, row by row. */
+/** The table under "Threat model" in docs/databases/access-levels.md, row by row. */
 import { expect, test } from 'vitest'
 import { addLevels, createShop, may, type Shop, superuserOf } from './access-kit.ts'
 import { existingShop } from './access-postgresql.ts'

@@ -1,4 +1,4 @@
-/** The recipes of docs/applications/connecting-your-application.md, with the real libraries on real servers. */
+/** The recipes of examples/libraries/README.md, with the real libraries on real servers. */
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { scratchFolder } from '../../../dev/release/common.ts'
 import { createAuthority } from '../../support/certificates.ts'

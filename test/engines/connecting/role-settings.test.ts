@@ -1,4 +1,4 @@
-/** The application requirement about `ALTER ROLE CURRENT_USER SET`, and its remedy in docs/databases/postgresql-roles.md. */
+/** The application requirement about `ALTER ROLE CURRENT_USER SET`, and its remedy in docs/databases/using-cloudnativepg.md. */
 import { beforeAll, expect, test } from 'vitest'
 import { startPostgresql } from '../../support/databases/postgresql.ts'
 import type { DatabaseServer } from '../../support/databases/server.ts'

@@ -40,7 +40,7 @@ async function chooseAdminUser(server: DatabaseServer, which: AdminUser, sql: st
   return {}
 }
 
-const rdsBlock = fencesOf('docs/databases/amazon-rds.md').find(({ block }) =>
+const rdsBlock = fencesOf('docs/databases/managed-services.md').find(({ block }) =>
   block.includes('CREATE ROLE mintonce'),
 )
 const RDS_SQL = /<<EOF.*\n([\s\S]*)\nEOF/.exec(rdsBlock?.block ?? '')?.[1] ?? 'no SQL'

@@ -1,5 +1,5 @@
 /**
- * "Consumers outside the cluster" in docs/applications/rotation-without-restarts.md, with the real External Secrets Operator.
+ * "Consumers outside the cluster" in docs/applications/logins-and-rotation.md, with the real External Secrets Operator.
  * Another namespace serves as the secret store.
  */
 import { readFile } from 'node:fs/promises'
@@ -85,7 +85,7 @@ test('with the default interval of an hour, a shorter overlap leaves a revoked p
 })
 
 test("the page's command pushes immediately", async () => {
-  const page = await follow('docs/applications/rotation-without-restarts.md', login.place.plane)
+  const page = await follow('docs/applications/logins-and-rotation.md', login.place.plane)
   onTestFinished(page.remove)
   await page.run('#external-consumers-push-now')
   await storeCatchesUp()

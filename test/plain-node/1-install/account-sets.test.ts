@@ -183,7 +183,7 @@ test('an existing user moves to a Login, and its password works until it is revo
   await asSuperuser(`create role reports login password 'by-hand'; grant connect on database app to reports;
     create table sums (); alter table sums owner to reports;
     ${codeOf('#login-postgresql-admin').replace('app', 'reports')}`)
-  const guide = await openAfterReadme('docs/import/migrating-manually.md')
+  const guide = await openAfterReadme('docs/databases/importing-an-existing-database.md')
   onTestFinished(guide.remove)
   await guide.run('#sets-adopt')
   const uri = await deliveredUri('reporting')

@@ -1,4 +1,4 @@
-/** "With kustomize" in docs/installation/restricting-namespaces.md. account-sets.test.ts calls it, because that file has the example's database. */
+/** "With kustomize" in docs/installation/installing.md. account-sets.test.ts calls it, because that file has the example's database. */
 import { expect, onTestFinished } from 'vitest'
 import { get, kubectl, patch, retry } from '../../support/node/cluster.ts'
 import type { Followed } from '../../support/pages/follow.ts'

@@ -100,7 +100,7 @@ test('Helm upgrades from the chart of the last release', async () => {
 })
 
 // test/release-tools/release.test.ts shows that the chart's values equal these components.
-describe('the settings of docs/installation/distributions-and-service-meshes.md, under a user that the cluster assigns', () => {
+describe('the settings of docs/installation/production-checklist.md, under a user that the cluster assigns', () => {
   const applied: object[] = [...REFUSES_FIXED_USERS]
 
   async function render(resources: readonly string[], components: readonly string[]): Promise<Anything[]> {

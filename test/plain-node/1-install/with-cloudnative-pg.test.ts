@@ -1,4 +1,4 @@
-/** The first steps of docs/getting-started/using-cloudnativepg.md, word for word, on a cluster without Cozystack, Flux or cert-manager. */
+/** The first steps of docs/databases/using-cloudnativepg.md, word for word, on a cluster without Cozystack, Flux or cert-manager. */
 import { beforeAll, expect, onTestFinished, test } from 'vitest'
 import { kubectl } from '../../support/node/cluster.ts'
 import { open } from '../../support/node/install.ts'
@@ -21,7 +21,7 @@ test('before an installation, doctor asks only for a NetworkPolicy, because the 
 
 test('the guide leads from an empty cluster to a PostgreSQL session', async () => {
   expect(await kubectl('api-versions')).not.toMatch(/^cozystack|fluxcd|cert-manager/m)
-  const page = await open('docs/getting-started/using-cloudnativepg.md')
+  const page = await open('docs/databases/using-cloudnativepg.md')
   onTestFinished(page.remove)
   expect(await page.run('#readme-on-cluster')).toMatch(/^web$/m)
   expect(await kubectl('get credentials')).toMatch(/orders\.web +<none> +web +Minted/)

@@ -1,4 +1,4 @@
-/** docs/databases/accounts.md and three walkthroughs of docs/databases/engines.md, word for word, and which roles may mint. */
+/** docs/mint-service/accounts-and-engines.md and three walkthroughs of docs/mint-service/accounts-and-engines.md, word for word, and which roles may mint. */
 import { cp, readFile, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest'
@@ -19,8 +19,8 @@ const mint = (name: string, ...more: readonly string[]) => plugin('mint', name, 
 
 beforeAll(async () => {
   await withReadmeCluster()
-  accounts = await openAfterReadme('docs/databases/accounts.md')
-  engines = await openAfterReadme('docs/databases/engines.md')
+  accounts = await openAfterReadme('docs/mint-service/accounts-and-engines.md')
+  engines = await openAfterReadme('docs/mint-service/accounts-and-engines.md')
 })
 afterAll(async () => {
   await Promise.all([accounts?.remove(), engines?.remove()])

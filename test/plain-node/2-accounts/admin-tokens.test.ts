@@ -1,5 +1,5 @@
 /**
- * The CronJobs of docs/databases/admin-tokens.md, with their own ServiceAccount and security context. A script stands in for each
+ * The CronJobs of docs/databases/admin-user.md, with their own ServiceAccount and security context. A script stands in for each
  * provider's CLI, and the tests' kubectl for the kubectl image.
  */
 import { randomBytes } from 'node:crypto'
@@ -75,7 +75,7 @@ async function runJob(name: string): Promise<{ readonly succeeded: boolean; read
 const storedToken = async (): Promise<string> => atob((await get('-n db secret orders-admin')).data.password)
 
 beforeAll(async () => {
-  page = await open('docs/databases/admin-tokens.md')
+  page = await open('docs/databases/admin-user.md')
   const data = { aws: STAND_IN, gcloud: STAND_IN, az: STAND_IN }
   await apply([
     { apiVersion: 'v1', kind: 'Namespace', metadata: { name: 'db' } },

@@ -1,4 +1,4 @@
-/** "When the new password works" in docs/people/password-status.md, with the real CloudNativePG. */
+/** "When the new password works" in docs/operations/troubleshooting.md, with the real CloudNativePG. */
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { KubeConfig } from '@kubernetes/client-node'
@@ -49,8 +49,8 @@ const mint = (...flags: readonly string[]) =>
   command('kubectl-mint', ['orders.web', '-o', 'password', ...flags])
 const isApplied = () => kubectl('wait --for=condition=Applied --timeout=3m credential/orders.web')
 
-test('the commands in docs/people/password-status.md wait for and watch the Applied condition', async () => {
-  const page = await openAfterReadme('docs/people/password-status.md')
+test('the commands in docs/operations/troubleshooting.md wait for and watch the Applied condition', async () => {
+  const page = await openAfterReadme('docs/operations/troubleshooting.md')
   onTestFinished(page.remove)
   await page.run('#applied-waiting')
   expect(await post({ waitSeconds: 30 })).toMatchObject({ applied: true })

@@ -1,4 +1,4 @@
-/** docs/people/password-expiry.md, and a plugin that cannot revoke. */
+/** docs/people/offboarding-and-access-reviews.md, and a plugin that cannot revoke. */
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { beforeAll, expect, onTestFinished, test } from 'vitest'
@@ -11,8 +11,8 @@ beforeAll(withReadmeCluster)
 
 test('a person logs in to CloudNativePG, and the documented commands work', async () => {
   const [again, page] = [
-    await open('docs/getting-started/using-cloudnativepg.md'),
-    await open('docs/people/password-expiry.md'),
+    await open('docs/databases/using-cloudnativepg.md'),
+    await open('docs/people/offboarding-and-access-reviews.md'),
   ]
   onTestFinished(async () => {
     await kubectl('annotate secret orders.web.account credentials.cozystack.io/max-ttl-')

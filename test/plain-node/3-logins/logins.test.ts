@@ -147,7 +147,7 @@ test("an application moves from its role's Secret to a Login without downtime", 
   // Without its Deployment, the Login would have a warning in the later tests of doctor.
   onTestFinished(async () => void (await kubectl('-n db scale --replicas=0 deployment reports')))
   await kubectl('-n db rollout status deployment/reports --timeout=3m')
-  const guide = await openAfterReadme('docs/import/migrating-manually.md')
+  const guide = await openAfterReadme('docs/databases/importing-an-existing-database.md')
   onTestFinished(guide.remove)
   await guide.run('#logins-move')
   expect(guide.left('logins')).toEqual([])

@@ -1,5 +1,5 @@
 /**
- * docs/databases/postgresql-roles.md and docs/operations/terminating-sessions.md. The README's Login runs on a Cluster with a
+ * docs/databases/using-cloudnativepg.md and docs/databases/using-cloudnativepg.md. The README's Login runs on a Cluster with a
  * standby, behind CloudNativePG's Pooler.
  */
 import { randomUUID } from 'node:crypto'
@@ -79,8 +79,8 @@ let leaked: string | undefined
 
 beforeAll(async () => {
   await withReadmeCluster()
-  roles = await openAfterReadme('docs/databases/postgresql-roles.md')
-  leak = await openAfterReadme('docs/operations/terminating-sessions.md', (block) =>
+  roles = await openAfterReadme('docs/databases/using-cloudnativepg.md')
+  leak = await openAfterReadme('docs/databases/using-cloudnativepg.md', (block) =>
     block.replace(/^namespace=.*/, (line) => leaked ?? line),
   )
 })

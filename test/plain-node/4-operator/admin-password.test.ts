@@ -1,4 +1,4 @@
-/** docs/databases/rotating-the-admin-password.md after a switch from the superuser: a person through a tunnel, and the CronJob with its shipped permissions. */
+/** docs/databases/admin-user.md after a switch from the superuser: a person through a tunnel, and the CronJob with its shipped permissions. */
 import { readFile } from 'node:fs/promises'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { apply, get, kubectl, retry } from '../../support/node/cluster.ts'
@@ -60,7 +60,7 @@ beforeAll(async () => {
   await kubectl('-n db rollout status --timeout=5m statefulset/orders')
   host = await hostOf('-n db pods -l app=orders')
   await kubectl('-n db exec orders-0 -- psql -U postgres -c', 'CREATE DATABASE app')
-  page = await open('docs/databases/rotating-the-admin-password.md')
+  page = await open('docs/databases/admin-user.md')
   await page.run('#switch-create')
 })
 afterAll(async () => {

@@ -1,4 +1,4 @@
-/** docs/databases/private-databases.md: people and `import` reach a server outside the cluster through the example's relay. */
+/** docs/databases/managed-services.md: people and `import` reach a server outside the cluster through the example's relay. */
 import { once } from 'node:events'
 import { readFile, writeFile } from 'node:fs/promises'
 import { connect } from 'node:net'
@@ -58,7 +58,7 @@ beforeAll(async () => {
   server = await startOutsideServer(HOST)
   await server.asSuperuser('CREATE ROLE app')
   await server.asSuperuser('CREATE DATABASE app OWNER app')
-  page = await open('docs/databases/private-databases.md', (block) =>
+  page = await open('docs/databases/managed-services.md', (block) =>
     block.startsWith('kubectl mint') ? `export KUBECONFIG=${member}\n${block}` : block,
   )
   member = await signIn(page.folder, 'maria@example.org', 'analysts')

@@ -1,4 +1,4 @@
-/** docs/import/importing-an-existing-database.md: a running Django goes from a hand-made password to a rotated one. */
+/** docs/databases/importing-an-existing-database.md: a running Django goes from a hand-made password to a rotated one. */
 import { readFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { afterAll, beforeAll, expect, test } from 'vitest'
@@ -15,7 +15,7 @@ import { request, underLoad, urlOf } from '../load.ts'
 import { expectSample } from '../samples.ts'
 import { withOperator } from '../states.ts'
 
-const GUIDE = 'docs/import/importing-an-existing-database.md'
+const GUIDE = 'docs/databases/importing-an-existing-database.md'
 const ROTATE = 'mintonce rotate web-login -n shop --wait'
 const OLD_URI = 'postgresql://app:django-by-hand@127.0.0.1/shop'
 

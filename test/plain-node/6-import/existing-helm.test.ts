@@ -1,5 +1,5 @@
 /**
- * docs/import/importing-an-existing-database.md with real Helm. The chart in ../existing/chart has a literal username, a password file, a
+ * docs/databases/importing-an-existing-database.md with real Helm. The chart in ../existing/chart has a literal username, a password file, a
  * migration hook and a backup CronJob.
  */
 import { mkdtemp, readdir, readFile, rm } from 'node:fs/promises'

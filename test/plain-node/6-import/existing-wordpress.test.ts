@@ -1,4 +1,4 @@
-/** docs/import/importing-an-existing-database.md on MariaDB: a running WordPress keeps its user, and gets a rotated password. */
+/** docs/databases/importing-an-existing-database.md on MariaDB: a running WordPress keeps its user, and gets a rotated password. */
 import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'

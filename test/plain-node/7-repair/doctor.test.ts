@@ -101,7 +101,7 @@ test('warns only about a manifest that contains a password', async () => {
   )
   await kubectl('annotate secret leftover.account credentials.cozystack.io/format=plaintext')
   await kubectl('label secret leftover.account credentials.cozystack.io/account=true')
-  const page = await openAfterReadme('docs/operations/diagnosing-a-cluster.md', (block) =>
+  const page = await openAfterReadme('docs/operations/troubleshooting.md', (block) =>
     block.replaceAll('mintonce doctor', `$& --kubeconfig ${path}`),
   )
   onTestFinished(page.remove)

@@ -22,7 +22,7 @@ beforeAll(async () => {
 afterAll(() => rm(folder, { recursive: true }))
 
 describe('definitions', async () => {
-  const page = await readPage('docs/platform/declaring-accounts.md')
+  const page = await readPage('docs/mint-service/declaring-accounts.md')
   const definition = codeOf('#definitions-definition')
 
   test('the check accepts the definition and the release', async () => {

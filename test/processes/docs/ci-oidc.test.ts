@@ -19,7 +19,7 @@ import { readPage, readText } from '../../support/pages/page.ts'
 import { type Ended, ended } from '../../support/processes/cli.ts'
 import { ciSystems } from '../../support/samples/ci-claims.ts'
 
-const page = await readPage('docs/applications/minting-from-ci.md')
+const page = await readPage('examples/ci/README.md')
 const CREDENTIALS = '/apis/credentials.cozystack.io/v1alpha1/namespaces/db/credentials'
 const TEAM = `${CREDENTIALS}/orders.analysts`
 

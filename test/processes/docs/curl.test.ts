@@ -499,8 +499,8 @@ describe('examples/curl/mintonce.sh', () => {
   })
 })
 
-test('no block of docs/applications/minting-from-pipelines-and-code.md leaves the file of a token behind', async () => {
-  const makes = fencesOf('docs/applications/minting-from-pipelines-and-code.md').filter(({ block }) =>
+test('no block of docs/mint-service/minting-with-curl.md leaves the file of a token behind', async () => {
+  const makes = fencesOf('docs/mint-service/minting-with-curl.md').filter(({ block }) =>
     block.includes('AUTH='),
   )
   expect(makes).not.toEqual([])

@@ -5,7 +5,7 @@ import { codeOf } from '../../support/pages/code.ts'
 import { readObjects, readPage, readText } from '../../support/pages/page.ts'
 import { answersTo, serveCommand } from '../../support/processes/cli.ts'
 
-const page = await readPage('docs/platform/syncing-account-secrets.md')
+const page = await readPage('docs/mint-service/gitops-and-webhooks.md')
 
 test('the sync request returns the documented response', async () => {
   const { origin, stop } = await serveCommand([])

@@ -126,7 +126,7 @@ test('the table of errors has the code of every failure', async () => {
 
 test('the table of formats lists every format', async () => {
   const { formats } = await import('../../../src/formats/index.ts')
-  const listed = keysOf(await readPage('docs/reference/account-secrets.md'), /^`scram-sha-256`/)
+  const listed = keysOf(await readPage('docs/mint-service/accounts-and-engines.md'), /^`scram-sha-256`/)
   expect(listed.toSorted()).toEqual([...formats.keys()].toSorted())
 })
 

@@ -79,7 +79,7 @@ describe('commands', () => {
 })
 
 test('the proxy worker forwards calls to the cluster', async () => {
-  const guide = await readText('docs/installation/running-on-cloudflare.md')
+  const guide = await readText('deploy/cloudflare/README.md')
   const [script = ''] = [...guide.matchAll(/```js\n(.*?)```/gs)].map(([, code]) => code)
   const api = await startSandboxApiServer()
   const asked: Request[] = []

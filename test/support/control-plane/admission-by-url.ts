@@ -1,4 +1,4 @@
-/** The parts of docs/platform/serverless-admission.md that the reader provides: the control plane and the HTTPS address. */
+/** The parts of deploy/webhooks-by-url/README.md that the reader provides: the control plane and the HTTPS address. */
 import { once } from 'node:events'
 import { mkdir, readFile, writeFile } from 'node:fs/promises'
 import { request } from 'node:http'
@@ -8,7 +8,7 @@ import { pipeline } from 'node:stream'
 import { createAuthority } from '../certificates.ts'
 import { codeOf } from '../pages/code.ts'
 
-export const ADMISSION_PAGE = 'docs/platform/serverless-admission.md'
+export const ADMISSION_PAGE = 'deploy/webhooks-by-url/README.md'
 export const TOKEN_FILE = 'admission.token'
 
 interface AdmissionSetup {

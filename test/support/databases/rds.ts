@@ -55,7 +55,7 @@ export async function imitateRdsForMariadb(asRoot: Client['query']): Promise<Log
 /** RDS leaves it off unless Performance Insights manages it ("Overview of the Performance Schema" in the user guide). */
 export const WITHOUT_PERFORMANCE_SCHEMA = '--performance-schema=OFF'
 
-/** Changes the manual's SQL for MySQL or MariaDB as docs/databases/amazon-rds.md says. */
+/** Changes the manual's SQL for MySQL or MariaDB as docs/databases/managed-services.md says. */
 export const forRds = (loginSql: string): string =>
   loginSql.replace(/^GRANT .*CONNECTION[_ ]ADMIN.*\n/m, codeOf('#managed-rds-mysql'))
 

@@ -92,7 +92,7 @@ export async function declareAccounts(page: Followed): Promise<void> {
 
 /** The page refers to the other installation page for the CRD patch and the accounts. */
 export async function installOnKnative(): Promise<Followed> {
-  const page = await open('docs/platform/installing-with-knative.md')
+  const page = await open('docs/platform/installing-on-a-platform.md')
   for (const step of [
     '#knative-overlay',
     '#apiservice-crd-patch',
@@ -108,7 +108,7 @@ export async function installOnKnative(): Promise<Followed> {
 
 /** Follows the page for one of the two ways to install. */
 export async function uninstall(way: 'knative' | 'deploy/apiserver'): Promise<void> {
-  const page = await open('docs/platform/upgrading-and-uninstalling.md', (block) =>
+  const page = await open('docs/platform/installing-on-a-platform.md', (block) =>
     block.replaceAll(/^.* -k (\S+)$/gm, (line, folder) => (folder === way ? line : '')),
   )
   await page.run('#platform-uninstalling').finally(page.remove)

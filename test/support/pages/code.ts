@@ -26,7 +26,7 @@ export const PAGES: readonly string[] = globSync(
   [
     '{README,CHANGELOG,CONTRIBUTING,SECURITY}.md',
     'docs/**/*.md',
-    'examples/*/README.md',
+    '{examples,deploy}/*/README.md',
     '{bench,src,controllers,cli}/README.md',
   ],
   { cwd: ROOT },

@@ -1,4 +1,4 @@
-/** Which blocks of docs/applications/connecting-your-application.md make up each recipe. */
+/** Which blocks of examples/libraries/README.md make up each recipe. */
 import { parse } from 'yaml'
 import { type BlockId, codeOf } from './code.ts'
 

@@ -1,4 +1,4 @@
-/** Runs the blocks of docs/applications/parallel-jobs.md as jobs. The test plays their command, `./report`. */
+/** Runs the blocks of docs/mint-service/minting-with-curl.md as jobs. The test plays their command, `./report`. */
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { mkdtemp, rm, symlink, writeFile } from 'node:fs/promises'

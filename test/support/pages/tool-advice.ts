@@ -1,9 +1,9 @@
-/** Reads the table of errors in docs/databases/dumps-and-migrations.md. */
+/** Reads the table of errors in examples/restore/README.md. */
 import { codesIn, readPage, rowsOf } from './page.ts'
 
 /** The row that has this error. */
 export async function readAdvice(error: string) {
-  const page = await readPage('docs/databases/dumps-and-migrations.md#a-tool-needs-more-privileges')
+  const page = await readPage('examples/restore/README.md#a-tool-needs-more-privileges')
   const [errors, , advice] = rowsOf(page, /app_owner/).find(([first]) => codesIn(first).includes(error)) ?? []
   if (advice === undefined) throw new Error(`the manual does not have the error "${error}"`)
   return {

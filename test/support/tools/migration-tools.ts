@@ -1,4 +1,4 @@
-/** The migration tools of docs/people/using-your-tools.md that CI runs. */
+/** The migration tools of docs/people/connecting-with-kubectl.md that CI runs. */
 import { copyFile } from 'node:fs/promises'
 import { basename, join } from 'node:path'
 import { succeed } from '../processes/command.ts'

@@ -6,7 +6,7 @@ import { type BlockId, codeOf, fencesIn } from '../../support/pages/code.ts'
 import { readText } from '../../support/pages/page.ts'
 import { check } from '../../support/processes/check.ts'
 
-const page = await readText('docs/applications/helm-charts.md')
+const page = await readText('examples/helm-charts/README.md')
 const sections = page
   .split('\n### ')
   .slice(1)

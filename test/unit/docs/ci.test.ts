@@ -2,7 +2,7 @@ import { describe, expect, test } from 'vitest'
 import { codeOf } from '../../support/pages/code.ts'
 import { readText } from '../../support/pages/page.ts'
 
-describe('docs/applications/minting-from-ci.md', () => {
+describe('examples/ci/README.md', () => {
   test.each([
     ['#ci-github-authentication', 'authentication.yaml'],
     ['#ci-github-job', 'job.yaml'],

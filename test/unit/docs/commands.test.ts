@@ -31,7 +31,7 @@ describe('the tests', () => {
   })
 
   test('read only pages and sections that exist', async () => {
-    const paths = literals(/docs\/[\w/-]+\.md(?:#[\w-]+)?/)
+    const paths = literals(/(?:docs|examples|deploy)\/[\w/-]+\.md(?:#[\w-]+)?/)
     expect(paths).not.toEqual([])
     for (const { file, value } of paths)
       await expect(readPage(value), `${file} reads ${value}`).resolves.toBeDefined()

@@ -5,7 +5,7 @@ import { exampleDefinitions } from '../../support/backends/manifests.ts'
 import { readObjects, readPage, readText, rowsOf } from '../../support/pages/page.ts'
 
 const page = await readPage('docs/platform/converting-applications.md')
-const reference = await readPage('docs/reference/conversion.md')
+const reference = await readPage('docs/platform/converting-applications.md')
 
 test('the shipped definitions match those in the engine tests', async () => {
   const configMap = parse(await readText('deploy/convert/common/definitions.yaml'))

@@ -44,7 +44,7 @@ test.each([
   expect(findRejections('Login', { ...login, spec })).toEqual([])
 })
 
-test('docs/databases/accounts.md shows the Secret and the role of its example', async () => {
+test('docs/mint-service/accounts-and-engines.md shows the Secret and the role of its example', async () => {
   const example = await readText('examples/any-cluster/postgres.yaml')
   for (const block of blocksOf('#accounts-example')) expect(example).toContain(block)
 })

@@ -6,7 +6,7 @@ import { fencesOf, PAGES } from '../../support/pages/code.ts'
 import { keysOf, readPage, readText } from '../../support/pages/page.ts'
 
 const page = await readPage('docs/people/connecting-with-kubectl.md')
-const details = await readPage('docs/reference/how-the-kubectl-plugins-work.md')
+const details = await readPage('docs/people/connecting-with-kubectl.md')
 
 describe('the documentation of the kubectl plugins', () => {
   test('lists every exit code in --help', () => {

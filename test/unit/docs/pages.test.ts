@@ -55,7 +55,7 @@ test('the required steps of the production checklist link to at most five other 
   expect(pages.size, [...pages].join()).toBeLessThanOrEqual(5)
 })
 
-test('admin-user.sql transfers the users with the script of docs/reference/the-operator-and-the-server.md', async () => {
+test('admin-user.sql transfers the users with the script of docs/reference/database-users.md', async () => {
   const script = codeOf('#login-postgresql-upgrade')
   const transfer = script.slice(script.indexOf('DO $$'))
   expect(transfer).toContain('GRANTED BY')
@@ -81,8 +81,8 @@ test('docs/platform/cozystack.md shows the AccountSet of its example', async () 
 })
 
 test.each([
-  ['docs/getting-started/using-cloudnativepg.md', 'postgres'],
-  ['docs/databases/accounts.md', 'traefik'],
+  ['docs/databases/using-cloudnativepg.md', 'postgres'],
+  ['docs/mint-service/accounts-and-engines.md', 'traefik'],
 ])('%s shows the Secret of its example', async (page, example) => {
   expect(await readText(page)).toContain(
     (await readText(`examples/any-cluster/${example}.yaml`)).split('---')[0],
@@ -92,9 +92,9 @@ test.each([
 const yamlIn = (page: string) =>
   fencesOf(page).flatMap(({ language, block }) => (language === 'yaml' ? [parse(block)] : []))
 
-test('docs/getting-started/using-cloudnativepg.md shows the Login of its example', async () => {
+test('docs/databases/using-cloudnativepg.md shows the Login of its example', async () => {
   const [, login] = await readObjects('examples/logins/shop.yaml')
-  expect(yamlIn('docs/getting-started/using-cloudnativepg.md')).toContainEqual(login)
+  expect(yamlIn('docs/databases/using-cloudnativepg.md')).toContainEqual(login)
 })
 
 test("the README and the quick start show their example's AccountSet, Login and variable", async () => {
@@ -126,7 +126,7 @@ test('the tests build the version of oauth2-proxy that the web UI example runs',
   )
 })
 
-test('the GitOps example has the database of docs/getting-started/using-cloudnativepg.md', async () => {
+test('the GitOps example has the database of docs/databases/using-cloudnativepg.md', async () => {
   expect(await readText('examples/gitops/database/postgres.yaml')).toBe(
     await readText('examples/any-cluster/postgres.yaml'),
   )
@@ -143,7 +143,7 @@ test('the documented overlays use the current version', async () => {
   const { version } = JSON.parse(await readText('package.json'))
   for (const page of [
     'docs/platform/installing-on-a-platform.md',
-    'docs/platform/installing-with-knative.md',
+    'docs/platform/installing-on-a-platform.md',
   ]) {
     const [, ...tags] = /newTag: (.*)/.exec(await readText(page)) ?? []
     expect(tags, page).toEqual([version])

@@ -1,4 +1,4 @@
-/** The examples follow the rules of docs/databases/postgresql-roles.md. */
+/** The examples follow the rules of docs/databases/using-cloudnativepg.md. */
 import { globSync } from 'node:fs'
 import { expect, test } from 'vitest'
 import type { Anything } from '../../support/kube.ts'
@@ -25,7 +25,7 @@ test("the example chart's owner cannot log in", async () => {
 })
 
 test('the page shows the roles of its example', async () => {
-  const shown = fencesOf('docs/databases/postgresql-roles.md').find(({ language }) => language === 'yaml')
+  const shown = fencesOf('docs/databases/using-cloudnativepg.md').find(({ language }) => language === 'yaml')
   expect(await readText('examples/logins/database.yaml')).toContain(shown?.block ?? 'a YAML block')
 })
 

@@ -134,7 +134,7 @@ const OF_KUBERNETES = ['Conflict', 'Forbidden', 'Invalid']
 /** The findings of `check` and `doctor` carry their own explanation. */
 const OF_FINDINGS = ['LegacyPassword', 'MissingWiring', 'OtherWriter']
 /** The reasons in `bypasses` are described beside the rules of the access levels. */
-const levelsPage = await readText('docs/reference/privileges-of-the-access-levels.md')
+const levelsPage = await readText('docs/databases/access-levels.md')
 const OF_BYPASSES = levelsPage.match(/(?<=^\| `)[A-Z][a-z]\w+(?=` \|)/gm) ?? []
 
 const { login, accountSet, ...serverEvents } = EVENTS

@@ -9,8 +9,8 @@ import { readConfig } from '../../../src/config/config.ts'
 import { READ_AGAIN_MS } from '../../../src/k8s/node-in-cluster.ts'
 import { codesIn, readObjects, readPage, readText, rowsOf } from '../../support/pages/page.ts'
 
-const security = await readText('docs/reference/permissions.md')
-const onPlatform = await readPage('docs/reference/permissions.md#on-a-platform')
+const security = await readText('docs/operations/security-and-permissions.md')
+const onPlatform = await readPage('docs/operations/security-and-permissions.md#on-a-platform')
 
 test('the mint service has exactly the permissions that the threat model lists', async () => {
   const objects = await readObjects('deploy/base/rbac/platform.yaml')

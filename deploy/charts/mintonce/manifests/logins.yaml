@@ -265,7 +265,7 @@ spec:
               settleSeconds:
                 description: How many seconds the controller waits between minting
                   a password and writing the Secret, if the engine does not report
-                  when the password is applied. Defaults to 10. See docs/databases/engines.md.
+                  when the password is applied. Defaults to 10. See docs/mint-service/accounts-and-engines.md.
                 maximum: 3600
                 minimum: 0
                 type: integer

@@ -567,7 +567,7 @@ spec:
     - alert: MintonceAdminPasswordOld
       annotations:
         description: Check the CronJob that runs `mintonce rotate-admin` and the logs
-          of its last Job, then run `mintonce doctor`. See docs/databases/rotating-the-admin-password.md#monitoring
+          of its last Job, then run `mintonce doctor`. See docs/databases/admin-user.md#monitoring
           and docs/operations/troubleshooting.md.
         summary: The admin password of AccountSet {{ $labels.namespace }}/{{ $labels.accountset
           }} was last rotated {{ $value | humanizeDuration }} ago.

@@ -71,7 +71,7 @@ spec:
                     adopt:
                       description: If true, the operator takes over an existing user.
                         The user keeps its password until you first mint or revoke
-                        one. See docs/import/migrating-manually.md.
+                        one. See docs/databases/importing-an-existing-database.md.
                       type: boolean
                     deliverTo:
                       description: The Login that is allowed to receive the passwords,
@@ -85,12 +85,12 @@ spec:
                       description: MySQL and MariaDB only. If true, the `-a` and `-b`
                         Credentials are two passwords of a single user, and the username
                         stays the same during a rotation. This field is immutable,
-                        and mutually exclusive with `users`. See docs/databases/dual-passwords.md.
+                        and mutually exclusive with `users`. See docs/applications/logins-and-rotation.md.
                       type: boolean
                     maxTTL:
                       description: The maximum TTL of a minted password, such as `30m`
                         or `30d`. Must be at least `10s`. Mutually exclusive with
-                        `deliverTo`. See docs/people/password-expiry.md.
+                        `deliverTo`. See docs/people/offboarding-and-access-reviews.md.
                       maxLength: 32
                       type: string
                       x-kubernetes-validations:
@@ -122,7 +122,7 @@ spec:
                         its password expires and its sessions are terminated, and
                         no password can be minted afterward. Moving or removing the
                         date never restores a password. Mutually exclusive with `deliverTo`.
-                        See docs/people/password-expiry.md.
+                        See docs/people/offboarding-and-access-reviews.md.
                       maxLength: 40
                       type: string
                       x-kubernetes-validations:
@@ -166,7 +166,7 @@ spec:
                       description: The number of users. Defaults to 2 with `deliverTo`,
                         which allows zero-downtime rotation between alternating users,
                         and to 1 otherwise. On PostgreSQL, set it to 1 if the application
-                        requires a fixed username. See docs/applications/fixed-usernames.md#use-a-single-account.
+                        requires a fixed username. See docs/applications/logins-and-rotation.md#use-a-single-account.
                       maximum: 2
                       minimum: 1
                       type: integer
@@ -239,7 +239,7 @@ spec:
                     description: The type of credential in the admin Secret. `password`
                       (the default) is an ordinary password. `token` is a short-lived
                       token from a cloud provider, which a CronJob must refresh, and
-                      requires the TLS mode `verify-full` or `verify-ca`. See docs/databases/admin-tokens.md.
+                      requires the TLS mode `verify-full` or `verify-ca`. See docs/databases/admin-user.md.
                     enum:
                     - password
                     - token
@@ -301,7 +301,7 @@ spec:
                       address, for example `postgresql://orders.db.svc:5432/app`.
                       Defaults to the host and port that the operator connects to.
                       A name without a dot refers to a Service in the same namespace.
-                      See docs/reference/account-secrets.md#connection-address.
+                      See docs/mint-service/accounts-and-engines.md#connection-address.
                     maxLength: 260
                     pattern: ^([-.\w]+|\[[0-9a-fA-F:.]+\])(:[1-9][0-9]{0,4})?$
                     type: string
@@ -345,7 +345,7 @@ spec:
                     description: A name for this Kubernetes cluster, for clusters
                       that share a server on purpose. With a unique name, each copy
                       of the AccountSet has its own users. Otherwise, only one cluster
-                      manages them. This field is immutable. See docs/installation/blue-green-cluster-upgrades.md.
+                      manages them. This field is immutable. See docs/operations/backup-and-restore.md.
                     maxLength: 63
                     pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
                     type: string
@@ -478,7 +478,7 @@ spec:
                   tunnel:
                     description: The Service through which `kubectl mint` opens a
                       tunnel to the server, such as a relay to a private database.
-                      Applications do not use it. See docs/databases/private-databases.md.
+                      Applications do not use it. See docs/databases/managed-services.md.
                     properties:
                       port:
                         description: The port of that Service.
@@ -540,7 +540,7 @@ spec:
                     maxTTL:
                       description: The maximum TTL of a member's password, such as
                         `8h`. Must be at least `10s`. It is required because Kubernetes
-                        cannot detect when someone leaves a group. See docs/people/password-expiry.md.
+                        cannot detect when someone leaves a group. See docs/people/offboarding-and-access-reviews.md.
                       maxLength: 32
                       type: string
                       x-kubernetes-validations:
@@ -571,7 +571,7 @@ spec:
                         a zone, such as `2030-06-28T17:00:00Z`. At that time, the
                         passwords of all members expire and their sessions are terminated,
                         and no password can be minted afterward. Moving or removing
-                        the date never restores a password. See docs/people/password-expiry.md.
+                        the date never restores a password. See docs/people/offboarding-and-access-reviews.md.
                       maxLength: 40
                       type: string
                       x-kubernetes-validations:
@@ -698,7 +698,7 @@ spec:
               cluster:
                 description: Whether this cluster holds the users. Absent until the
                   operator has read their ownership markers and the namespace `kube-system`.
-                  See docs/reference/the-holding-cluster.md.
+                  See docs/operations/backup-and-restore.md.
                 properties:
                   heldAt:
                     description: The host and port at which this cluster has last
@@ -1103,7 +1103,7 @@ spec:
                       description: Whether the sessions of the user were terminated.
                         Present with `dualPassword` if this password is revoked and
                         the user remains unlocked because it has another one. See
-                        docs/databases/dual-passwords.md.
+                        docs/applications/logins-and-rotation.md.
                       enum:
                       - SessionsEnded
                       - SessionsKept
@@ -1216,7 +1216,7 @@ spec:
                     uncheckedReplicas:
                       description: The replicas on which a revoked password and its
                         sessions may still work, although the primary is up to date.
-                        See docs/installation/high-availability.md#an-unavailable-replica.
+                        See docs/installation/production-checklist.md#an-unavailable-replica.
                       items:
                         type: string
                       type: array
@@ -1796,7 +1796,7 @@ spec:
     messageExpression: variables.risks.join(', and ') + '. If you intend this, give
       the annotation credentials.cozystack.io/confirm a new value ' + 'in the same
       edit, and commit it with the manifest. No part of this edit was applied, so
-      to remove access urgently, ' + 'use "kubectl revoke". See docs/databases/changing-an-accountset.md'
+      to remove access urgently, ' + 'use "kubectl revoke". See docs/databases/accountsets.md'
     reason: Forbidden
   variables:
   - expression: dyn(oldObject.spec.server)

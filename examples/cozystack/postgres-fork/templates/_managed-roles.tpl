@@ -1,5 +1,5 @@
 {{- /*
-The value of spec.managed.roles in the Cluster, for a fork of the Cozystack 1.7 Postgres chart: see docs/platform/forking-the-cozystack-charts.md.
+The value of spec.managed.roles in the Cluster, for a fork of the Cozystack 1.7 Postgres chart: see examples/cozystack/README.md.
 CloudNativePG resets every attribute, comment and membership that is not listed here. The init job recognizes the roles
 of the chart by their comment and by their membership in the marker role, cozystack:managed.
 */}}

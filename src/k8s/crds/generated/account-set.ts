@@ -105,7 +105,7 @@ export interface ServerSpec {
    * The `HOST` or `HOST:PORT` that clients connect to, such as a connection pooler. It becomes part of
    * the account address, for example `postgresql://orders.db.svc:5432/app`. Defaults to the host and
    * port that the operator connects to. A name without a dot refers to a Service in the same namespace.
-   * See docs/reference/account-secrets.md#connection-address.
+   * See docs/mint-service/accounts-and-engines.md#connection-address.
    */
   readonly clientHost?: string
   /**
@@ -121,7 +121,7 @@ export interface ServerSpec {
   /**
    * A name for this Kubernetes cluster, for clusters that share a server on purpose. With a unique name,
    * each copy of the AccountSet has its own users. Otherwise, only one cluster manages them. This field
-   * is immutable. See docs/installation/blue-green-cluster-upgrades.md.
+   * is immutable. See docs/operations/backup-and-restore.md.
    */
   readonly clusterName?: string
   /**
@@ -170,7 +170,7 @@ export interface ServerSpec {
   /**
    * The type of credential in the admin Secret. `password` (the default) is an ordinary password.
    * `token` is a short-lived token from a cloud provider, which a CronJob must refresh, and requires the
-   * TLS mode `verify-full` or `verify-ca`. See docs/databases/admin-tokens.md.
+   * TLS mode `verify-full` or `verify-ca`. See docs/databases/admin-user.md.
    */
   readonly adminAuth?: 'password' | 'token'
   /**
@@ -187,7 +187,7 @@ export interface ServerSpec {
   }
   /**
    * The Service through which `kubectl mint` opens a tunnel to the server, such as a relay to a private
-   * database. Applications do not use it. See docs/databases/private-databases.md.
+   * database. Applications do not use it. See docs/databases/managed-services.md.
    */
   readonly tunnel?: {
     /**
@@ -215,7 +215,7 @@ export interface AccountSpec {
   /**
    * The number of users. Defaults to 2 with `deliverTo`, which allows zero-downtime rotation between
    * alternating users, and to 1 otherwise. On PostgreSQL, set it to 1 if the application requires a
-   * fixed username. See docs/applications/fixed-usernames.md#use-a-single-account.
+   * fixed username. See docs/applications/logins-and-rotation.md#use-a-single-account.
    */
   readonly users?: 1 | 2
   /**
@@ -244,25 +244,25 @@ export interface AccountSpec {
   readonly deliverTo?: string
   /**
    * The maximum TTL of a minted password, such as `30m` or `30d`. Must be at least `10s`. Mutually
-   * exclusive with `deliverTo`. See docs/people/password-expiry.md.
+   * exclusive with `deliverTo`. See docs/people/offboarding-and-access-reviews.md.
    */
   readonly maxTTL?: string
   /**
    * The end date of the account, as an RFC 3339 time with a zone, such as `2030-06-28T17:00:00Z`. At
    * that time, its password expires and its sessions are terminated, and no password can be minted
    * afterward. Moving or removing the date never restores a password. Mutually exclusive with
-   * `deliverTo`. See docs/people/password-expiry.md.
+   * `deliverTo`. See docs/people/offboarding-and-access-reviews.md.
    */
   readonly notAfter?: string
   /**
    * If true, the operator takes over an existing user. The user keeps its password until you first mint
-   * or revoke one. See docs/import/migrating-manually.md.
+   * or revoke one. See docs/databases/importing-an-existing-database.md.
    */
   readonly adopt?: boolean
   /**
    * MySQL and MariaDB only. If true, the `-a` and `-b` Credentials are two passwords of a single user,
    * and the username stays the same during a rotation. This field is immutable, and mutually exclusive
-   * with `users`. See docs/databases/dual-passwords.md.
+   * with `users`. See docs/applications/logins-and-rotation.md.
    */
   readonly dualPassword?: boolean
   /**
@@ -297,14 +297,14 @@ export interface TeamSpec {
   readonly privileges?: readonly string[]
   /**
    * The maximum TTL of a member's password, such as `8h`. Must be at least `10s`. It is required because
-   * Kubernetes cannot detect when someone leaves a group. See docs/people/password-expiry.md.
+   * Kubernetes cannot detect when someone leaves a group. See docs/people/offboarding-and-access-reviews.md.
    */
   readonly maxTTL: string
   /**
    * The end date of the team, as an RFC 3339 time with a zone, such as `2030-06-28T17:00:00Z`. At that
    * time, the passwords of all members expire and their sessions are terminated, and no password can be
    * minted afterward. Moving or removing the date never restores a password. See
-   * docs/people/password-expiry.md.
+   * docs/people/offboarding-and-access-reviews.md.
    */
   readonly notAfter?: string
   /**
@@ -472,13 +472,13 @@ export interface UserStatus {
   readonly keepsSessions?: true
   /**
    * The replicas on which a revoked password and its sessions may still work, although the primary is up
-   * to date. See docs/installation/high-availability.md#an-unavailable-replica.
+   * to date. See docs/installation/production-checklist.md#an-unavailable-replica.
    */
   readonly uncheckedReplicas?: readonly string[]
   /**
    * Whether the sessions of the user were terminated. Present with `dualPassword` if this password is
    * revoked and the user remains unlocked because it has another one. See
-   * docs/databases/dual-passwords.md.
+   * docs/applications/logins-and-rotation.md.
    */
   readonly afterRevoke?: 'SessionsEnded' | 'SessionsKept'
   /**
@@ -754,7 +754,7 @@ export interface ReplicasStatus {
 }
 /**
  * Whether this cluster holds the users. Absent until the operator has read their ownership markers and
- * the namespace `kube-system`. See docs/reference/the-holding-cluster.md.
+ * the namespace `kube-system`. See docs/operations/backup-and-restore.md.
  */
 export interface ClusterStatus {
   /**

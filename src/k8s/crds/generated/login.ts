@@ -123,7 +123,7 @@ export interface LoginSpec {
   readonly overlapSeconds?: number
   /**
    * How many seconds the controller waits between minting a password and writing the Secret, if the
-   * engine does not report when the password is applied. Defaults to 10. See docs/databases/engines.md.
+   * engine does not report when the password is applied. Defaults to 10. See docs/mint-service/accounts-and-engines.md.
    */
   readonly settleSeconds?: number
   /**

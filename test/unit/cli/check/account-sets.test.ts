@@ -508,7 +508,7 @@ describe('doctor', () => {
 
 describe('check of dualPassword', async () => {
   const manifests = parseAllDocuments(
-    /```yaml\n(.*?)```/s.exec(await readText('docs/databases/dual-passwords.md'))?.[1] ?? '',
+    /```yaml\n(.*?)```/s.exec(await readText('docs/applications/logins-and-rotation.md'))?.[1] ?? '',
   )
   const checkWith = (server: object, account: object) => {
     const [accountSet, login] = manifests.map((document) => document.toJS())

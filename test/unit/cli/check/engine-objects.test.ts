@@ -134,11 +134,11 @@ const WARNINGS = [
   ],
   ['of KafkaUser "web" is for this user, but does not name', PLAIN, KAFKA_USER.replace(FROM, '')],
   [
-    'change it in Grafana, as docs/databases/recipes-for-other-services.md shows',
+    'change it in Grafana, as examples/any-cluster/README.md shows',
     codeOf('#recipes-grafana-account'),
   ],
   [
-    'change it in Harbor, as docs/databases/recipes-for-other-services.md shows',
+    'change it in Harbor, as examples/any-cluster/README.md shows',
     codeOf('#recipes-harbor-account'),
   ],
   ['not checked against Cluster "db" (cnpg.io/v1)', PG, inGroup('cnpg.io/v1')('Cluster', roles())],
