@@ -90,5 +90,5 @@ function wrongName(verb: PluginVerb, { values, positionals }: Args): string | un
   })
   return wrong === undefined
     ? undefined
-    : `${JSON.stringify(wrong)} is not a valid name: use lower-case letters, digits, "-" and "."`
+    : `${JSON.stringify(wrong)} is not a valid name: use lower-case letters and digits, with "-" or "." only between them`
 }

@@ -86,7 +86,7 @@ export function list(services: Services): Handler<Env> {
     if (namespace && !checked.ok) return reject(c, checked.failure)
     const query = parseListQuery(readSearchParams(c))
     if (!query.ok) return reject(c, query.failure)
-    const { exactName, watch, ...selection } = query.value
+    const { exactName, selectsTeams, watch, ...selection } = query.value
     const verb = watch ? 'watch' : 'list'
     c.set('verb', verb)
     const allowed = await authorize(services, c, {
@@ -103,7 +103,7 @@ export function list(services: Services): Handler<Env> {
     const selectors = { ...selection, labelSelector }
     // kubectl waits for one object with a list and a watch that name it. A team's name has a dot.
     const isSingle = namespace !== undefined && exactName !== undefined
-    const mayNameTeam = isSingle && exactName.includes('.')
+    const mayNameTeam = isSingle && exactName.includes('.') && !selectsTeams
     const listing = { namespace, selectors, isSingle, mayNameTeam, format: format.value }
     // The stream of a HEAD response would never be read, and therefore never closed.
     if (watch && c.req.method === 'GET') return startWatch(services, c, listing, stream, watch)
@@ -114,7 +114,9 @@ export function list(services: Services): Handler<Env> {
 /** A list or a watch that the access review has allowed. */
 interface Listing {
   readonly namespace: string | undefined
-  readonly selectors: Omit<ListQuery, 'exactName' | 'watch'> & { readonly labelSelector: string }
+  readonly selectors: Omit<ListQuery, 'exactName' | 'selectsTeams' | 'watch'> & {
+    readonly labelSelector: string
+  }
   /** Whether the request selects at most one Credential. Such a request does not wait for a turn. */
   readonly isSingle: boolean
   readonly mayNameTeam: boolean

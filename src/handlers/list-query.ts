@@ -11,6 +11,8 @@ export interface ListQuery {
   readonly fieldSelector?: string
   /** The only Credential that the selector allows, if it names one. */
   readonly exactName?: string
+  /** Set if the selector asks for the teams themselves, and therefore not for the caller's account in one. */
+  readonly selectsTeams?: true
   readonly limit?: number
   readonly continue?: string
   readonly watch?: WatchQuery
@@ -67,6 +69,7 @@ export function parseListQuery(parameters: URLSearchParams): Result<ListQuery> {
     labelSelector: [labelSelector.value, selectsTeams && TEAM_LABEL].filter(Boolean).join(),
     ...(fields && { fieldSelector: fields }),
     ...(exactName && { exactName }),
+    ...(selectsTeams && { selectsTeams }),
     ...(watch ? { watch: watch.value } : page),
   })
 }

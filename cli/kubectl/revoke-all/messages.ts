@@ -41,9 +41,10 @@ export function explainUnknownName(search: Search, listed: readonly Credential[]
     if (teams.includes(subject.team)) return undefined
     const isAccount = listed.some(({ metadata }) => metadata.name === subject.team)
     if (isAccount) return [`error: ${subject.team} is not a team: leave out --everyone. Nothing was revoked`]
+    const withAccountSet = teams.filter((team) => team.endsWith(`.${subject.team}`))
     return [
       `error: there is no team ${subject.team} ${describePlace(search)}. Nothing was revoked`,
-      ...suggest(findNearNames(subject.team, teams)),
+      ...suggest(withAccountSet.length > 0 ? withAccountSet : findNearNames(subject.team, teams)),
     ]
   }
   const names = namesIn(listed)

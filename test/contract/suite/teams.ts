@@ -129,6 +129,8 @@ export function teams({ tenant }: Contract): void {
         [ownAccount(acme), username, own.person],
       ])
       expect((await acme.list('fieldSelector=spec.user=')).body.items).toEqual([items[0]])
+      const named = await acme.list(`fieldSelector=spec.user=,metadata.name=${TEAM}`, MEMBER)
+      expect(named.body.items).toEqual([items[0]])
       const { body } = await acme.get(TEAM, MEMBER)
       expect(body).toMatchObject({ metadata: { name: TEAM }, spec: own, status: { password: { id } } })
       expect((await acme.list(`fieldSelector=metadata.name=${TEAM}`, MEMBER)).body.items).toEqual([body])

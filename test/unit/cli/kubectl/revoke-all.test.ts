@@ -364,6 +364,7 @@ describe('a name that matches nobody', () => {
       '--everyone orders.analyst',
       /no team orders.analyst in the namespace db.*\nDid you mean orders.analysts\?/,
     ],
+    ['--everyone analysts', /no team analysts in the namespace db.*\nDid you mean orders.analysts\?/],
     ['--everyone web', /web is not a team: leave out --everyone/],
   ])('is an error: %s', async (line, says) => {
     expect(await revokeAmong(items(), line.split(' '))).toMatchObject({
