@@ -18,8 +18,6 @@ const CONTENTS = 'docs/README.md'
 
 /** Labels for the pages whose title is ambiguous in the sidebar. */
 const LABELS: Readonly<Record<string, string>> = {
-  'docs/databases/importing-an-existing-database.md': 'Import strategies',
-  'docs/databases/importing-an-existing-database.md': 'Importing with Helm and GitOps',
   'docs/reference/README.md': 'All reference pages',
 }
 

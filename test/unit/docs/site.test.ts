@@ -47,12 +47,10 @@ test('the site has every page, and its sidebar lists each guide once', () => {
 })
 
 test('the sidebar has its own label for a page with an ambiguous title', () => {
-  expect(buildSidebar().flatMap(({ items }) => items)).toEqual(
-    expect.arrayContaining([
-      { text: 'Import strategies', link: '/docs/import/strategies' },
-      { text: 'Importing with Helm and GitOps', link: '/docs/import/helm-and-gitops' },
-    ]),
-  )
+  expect(buildSidebar().flatMap(({ items }) => items)).toContainEqual({
+    text: 'All reference pages',
+    link: '/docs/reference/',
+  })
 })
 
 test.each([
