@@ -168,7 +168,11 @@ export function createWorld(
   function expectVersion(object: Anything, expected: string | undefined): void {
     if (object?.metadata.resourceVersion !== expected) throw new CallError('conflict', 409)
   }
-  const labelled = () => [...secrets.values()].map(summarizeSecret).filter((secret) => secret.set === name)
+  /** By content, because tests also change Secrets in place. */
+  const summaries = new Map<string, ReturnType<typeof summarizeSecret>>()
+  const summarize = (secret: Anything) =>
+    summaries.getOrInsertComputed(JSON.stringify(secret), () => summarizeSecret(secret))
+  const labelled = () => [...secrets.values()].map(summarize).filter((secret) => secret.set === name)
 
   const cluster: OperatorCluster = {
     getId: async () => identity.clusterId,

@@ -15,7 +15,7 @@ import type { AdmissionRequest } from './verdict.ts'
  * The pauses before each read of the release, which the API server stores after the webhook responds. If that takes
  * longer, a sync sends the Event.
  */
-const WAITS_MS = [50, 250, 700, 2000]
+export const WAITS_MS = [50, 250, 700, 2000]
 
 /**
  * The Event for removed users, once the stored release has dropped them. The review is no proof of that: it may be

@@ -6,6 +6,7 @@ import { run } from '../../../../cli/kubectl/run.ts'
 import { BLOCK_SETTLES_MS, nameBlock } from '../../../../src/credentials/team/block.ts'
 import type { Anything } from '../../../support/kube.ts'
 import { answerJson, serve, temporaryFolder } from '../../../support/network/loopback.ts'
+import { skipPauses } from '../../../support/vitest/timers.ts'
 import {
   credential,
   type Hooks,
@@ -46,11 +47,18 @@ function clusterWith(onCreate?: (configMap: Anything) => Response | undefined) {
   return { created, respond }
 }
 
+interface BlockOptions extends Hooks {
+  readonly onCreate?: Parameters<typeof clusterWith>[0]
+  /** Really waits for the block to settle. */
+  readonly isRealTime?: boolean
+}
+
 async function block(
   listed: Anything[],
   args: readonly string[],
-  { onCreate, ...hooks }: Hooks & { readonly onCreate?: Parameters<typeof clusterWith>[0] } = {},
+  { onCreate, isRealTime, ...hooks }: BlockOptions = {},
 ) {
+  if (!isRealTime) skipPauses(BLOCK_SETTLES_MS)
   const { created, respond } = clusterWith(onCreate)
   return { ...(await revokeAmong(listed, args, { ...hooks, onCluster: respond })), created }
 }
@@ -93,7 +101,7 @@ test('blocks in each namespace that has a team, then revokes, and prints how to 
 test('revokes a password that a request in progress stores just after the block', async () => {
   const listed = items()
   const onCreate = () => void setTimeout(() => listed.push(member('jane', 'late')), BLOCK_SETTLES_MS - 1)
-  const { code, live, stdout } = await block(listed, BLOCK, { onCreate })
+  const { code, live, stdout } = await block(listed, BLOCK, { onCreate, isRealTime: true })
   expect({ code, live }).toEqual({ code: 0, live: ['shared'] })
   expect(stdout).toContain('db/late revoked')
 })
@@ -125,6 +133,7 @@ test('blocks a name that no Credential has, but does not hide a typing error', a
 })
 
 test('reports that another spelling is not blocked, until it is', async () => {
+  skipPauses(BLOCK_SETTLES_MS)
   const listed = [team(), member('Maria.Lopez@Example.org', 'marias')]
   const { respond: onCluster } = clusterWith()
   const blockName = (name: string) => revokeAmong(listed, [`--person=${name}`, '--block'], { onCluster })
@@ -145,6 +154,7 @@ test.each([
 ])(
   'revoking a person again with %s reports whether their block covers those teams',
   async (flag, lastLine) => {
+    skipPauses(BLOCK_SETTLES_MS)
     const [listed, { respond: onCluster }] = [items(), clusterWith()]
     await revokeAmong(listed, BLOCK, { onCluster })
     expect((await revokeAmong(listed, ['--person=jane', flag], { onCluster })).stderr).toMatch(lastLine)

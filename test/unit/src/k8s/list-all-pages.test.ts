@@ -1,4 +1,4 @@
-import { expect, test, vi } from 'vitest'
+import { expect, onTestFinished, test, vi } from 'vitest'
 import { fail, ok } from '../../../../src/core/result.ts'
 import type { KubeListOptions } from '../../../../src/k8s/kube.ts'
 import { listAll } from '../../../../src/k8s/list-all.ts'
@@ -33,15 +33,21 @@ test('an exception in a page that was read ahead reaches the caller', async () =
   await expect(listAll(list, {}, Number)).rejects.toThrow('bug')
 })
 
-// A list waits for a timer after each page.
-const MANY_PAGES = { timeout: 60_000 }
+/** Skips the timer that a list waits for after each page. */
+async function finish<T>(start: () => Promise<T>): Promise<T> {
+  vi.useFakeTimers({ toFake: ['setTimeout'] })
+  onTestFinished(() => void vi.useRealTimers())
+  const [result] = await Promise.all([start(), vi.runAllTimersAsync()])
+  return result
+}
 
-test('the limit on objects does not depend on the page size', MANY_PAGES, async () => {
+test('the limit on objects does not depend on the page size', async () => {
   const list = vi.fn(() => page({}))
-  await listAll(list, {}, Number, { pageSize: 250 })
+  await finish(() => listAll(list, {}, Number, { pageSize: 250 }))
   expect(list).toHaveBeenCalledTimes(2000)
 })
 
-test('a list whose pages never end fails', MANY_PAGES, async () => {
-  expect(await listAll(() => page({}), {}, Number)).toMatchObject({ failure: { reason: 'kube_error' } })
+test('a list whose pages never end fails', async () => {
+  const listed = await finish(() => listAll(() => page({}), {}, Number))
+  expect(listed).toMatchObject({ failure: { reason: 'kube_error' } })
 })

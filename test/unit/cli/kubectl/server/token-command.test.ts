@@ -1,4 +1,4 @@
-/** `--token-command` with real shell commands, against a server on loopback. Only the date is faked. */
+/** `--token-command` with real shell commands, against a server on loopback. The date is faked. */
 
 import { readFile, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
@@ -163,9 +163,12 @@ describe('if a later run', () => {
     const token = createToken()
     const { post, setScript, read, sent } = await setUp(`echo ${token}`)
     await setScript('trap "" TERM; sleep 600 & echo $! > pid; wait')
+    vi.useFakeTimers({ toFake: ['Date', 'setTimeout', 'clearTimeout'] })
     pass(4.75 * MINUTE_MS)
-    expect([await post(), sent()]).toEqual([201, [token]])
-    const pid = Number(await read('pid'))
+    const posting = post()
+    const pid = await vi.waitUntil(() => read('pid').then(Number, () => 0), { timeout: 5000, interval: 10 })
+    await vi.advanceTimersByTimeAsync(5000)
+    expect([await posting, sent()]).toEqual([201, [token]])
     await expect.poll(() => isRunning(pid)).toBe(false)
   })
 })

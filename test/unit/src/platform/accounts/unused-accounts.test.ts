@@ -1,5 +1,5 @@
 /** What a mint and a revoke say while the release's chart may not use the account. */
-import { beforeEach, describe, expect, test, vi } from 'vitest'
+import { beforeEach, describe, expect, onTestFinished, test, vi } from 'vitest'
 import { callOver } from '../../../../support/in-memory/app-over.ts'
 import { TENANT } from '../../../../support/in-memory/sync-cluster.ts'
 import {
@@ -113,9 +113,12 @@ describe.each([
 })
 
 test('the write does not wait for the legacy Secret, and the response waits for a limited time', async () => {
+  vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout'] })
+  onTestFinished(() => void vi.useRealTimers())
   failCalls(/-credentials$/, { silent: 'before' })
   const answering = callOver(cluster, 'POST', `credentials/${RELEASE}.web/mint`)
-  await vi.waitUntil(() => cluster.secret('web'), { timeout: 20_000 })
+  await vi.waitUntil(() => cluster.secret('web'), { timeout: 20_000, interval: 10 })
+  await vi.advanceTimersByTimeAsync(2000)
   expect(await answering).toMatchObject({
     status: 201,
     warning: expect.stringContaining('could not be read'),

@@ -1,5 +1,6 @@
 import { beforeEach, describe, expect, test } from 'vitest'
 import { decodeData } from '../../../../../../src/core/text.ts'
+import { WAITS_MS } from '../../../../../../src/platform/sync/admission/removals.ts'
 import { statusBody } from '../../../../../support/in-memory/faults.ts'
 import { scriptedApp } from '../../../../../support/in-memory/scripted-app.ts'
 import {
@@ -18,6 +19,7 @@ import {
   updateOf,
   wireOf,
 } from '../../../../../support/samples/admission.ts'
+import { skipPauses } from '../../../../../support/vitest/timers.ts'
 
 const VALIDATE = '/admission/validate'
 const MUTATE = '/admission/mutate'
@@ -256,6 +258,7 @@ test('the admission app has no other routes', async () => {
 })
 
 test.each(['CREATE', 'UPDATE', 'DELETE'] as const)('a forged %s changes no Secret', async (operation) => {
+  skipPauses(...WAITS_MS)
   const stored = await cluster.orders(users('web', 'report'))
   await cluster.put('web')
   await cluster.put('old', MARKED)
@@ -312,6 +315,7 @@ describe('a review that removes a user with a minted password', () => {
   })
 
   test('creates no Event if the release is never stored', async () => {
+    skipPauses(...WAITS_MS)
     await review()
     expect(await events()).toEqual([])
   })
