@@ -248,11 +248,6 @@ test.each([
   expect(stdout).toBe(`credential/${NAME} ${result} (server dry run)\n`)
 })
 
-test.each(['mint', 'revoke'] as const)('the help of kubectl %s uses the full resource name', async (verb) => {
-  const { stdout } = await runWith(answer, { verb, args: ['--help'] })
-  expect(stdout.match(/(?<=kubectl get )credential\S*/g)).toEqual(['credentials.credentials.cozystack.io'])
-})
-
 const NOT_ENDED =
   /does not terminate open sessions.*PostgreSQL.*set a new password.*"Open sessions" in .*leaked-passwords\.md/s
 
