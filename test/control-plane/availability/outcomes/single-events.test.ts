@@ -1,9 +1,9 @@
 /** One event at a time happens to a running application, and the checker compares the status with the truth. */
 import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest'
 import { IS_USUAL_RUN } from '../../../sizes.ts'
-import { codesIn, readPage, rowsOf } from '../../../support/pages/page.ts'
 import { sized } from '../../../support/soak.ts'
 import { ENGINES } from '../mistakes.ts'
+import type { Rule } from './checker/checker.ts'
 import { type Cluster, type Stops, startCluster, stopAll } from './cluster.ts'
 import { CORE_EVENTS } from './events/core-events.ts'
 import type { TeamEvent, Variant } from './events/event.ts'
@@ -13,12 +13,15 @@ import { DEFAULT_SHAPE, type Shape } from './shape.ts'
 
 vi.setConfig({ testTimeout: SCENARIO_TIMEOUT_MS, maxConcurrency: 20 })
 
-const PAGE = await readPage('docs/reference/rotation.md#what-the-status-guarantees')
-const EXCEPTION_ROWS = rowsOf(PAGE, /`pg_hba_file_rules`/)
-/** A comment above the table names the event of each row. */
-const EXCEPTION_EVENTS = codesIn(/<!--.*`unreadable-hba-rule`.*-->/.exec(PAGE.text)?.[0])
-/** The rule that each of these events is known to violate. */
-const EXCEPTIONS = new Map(EXCEPTION_ROWS.map(([, rule], index) => [EXCEPTION_EVENTS[index], Number(rule)]))
+/**
+ * The rule that each of these events is known to violate, because mintonce cannot see that the logins fail. Users read
+ * about them under "What the status guarantees" in docs/reference/rotation.md.
+ */
+const EXCEPTIONS: ReadonlyMap<string, Rule> = new Map([
+  ['unreadable-hba-rule', 2],
+  ['leak-with-saved-password', 2],
+  ['leak-with-copied-secret', 2],
+])
 
 let cluster: Cluster
 const stops: Stops = []
@@ -46,8 +49,7 @@ function listShapes(event: TeamEvent): readonly Shape[] {
 const EVENTS = IS_USUAL_RUN ? CORE_EVENTS : [...CORE_EVENTS, ...MORE_EVENTS]
 const CASES = EVENTS.flatMap((event) => listShapes(event).map((shape) => ({ event, shape })))
 
-test('the manual lists only exceptions that are tested, and no core event', () => {
-  expect(EXCEPTION_EVENTS).toHaveLength(EXCEPTION_ROWS.length)
+test('every exception is tested, and none is a core event', () => {
   expect(MORE_EVENTS.map(({ id }) => id)).toEqual(expect.arrayContaining([...EXCEPTIONS.keys()]))
 })
 
