@@ -1,7 +1,7 @@
 /** What the components ask of kube-apiserver, according to its audit log. That also covers calls to the mint service. */
 import { open, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
-import { EXPIRES_LABEL } from '../../src/credentials/secret/expiry-time.ts'
+import { EXPIRES_LABEL } from '../../src/core/labels.ts'
 import { COMPONENTS, type ComponentName, NAMES, userOf } from './components.ts'
 
 interface AuditEvent {

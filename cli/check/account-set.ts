@@ -147,7 +147,7 @@ function warnOfAdoptedPair(account: DeclaredUser['account']): Maybe<Finding> {
     finding(
       'AdoptedPair',
       `account ${account.name} adopts the users ${user}-a and ${user}-b, and not ${user}`,
-      'see docs/databases/importing-an-existing-database.md',
+      'see docs/databases/importing-an-existing-database.md#clients-that-import-cannot-move',
     )
   )
 }

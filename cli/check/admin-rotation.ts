@@ -57,8 +57,7 @@ function findProblem(set: AccountSetManifest, input: Input): Maybe<Remark> {
   if (adminAuth === 'token') return remark('adminAuth is token', 'remove the CronJob')
 
   const secret = `Secret ${quote(adminSecret)}`
-  const remedy =
-    'use a Secret that nothing else writes (see "Prerequisites" in docs/databases/admin-user.md)'
+  const remedy = 'use a Secret that nothing else writes (see "Prerequisites" in docs/databases/admin-user.md)'
   const [login] = input.loginsBySecret(adminSecret, set.namespace, 1)
   if (login) return remark(`Login ${quote(login.name)} writes ${secret}`, remedy)
   const [writer] = input.writers(adminSecret, set.namespace, 1)

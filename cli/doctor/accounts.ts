@@ -86,7 +86,14 @@ async function checkCredential(
   const object = `credential/${view.metadata.name} in ${stored.namespace}`
   const note = view.status.password.message
   const found = note
-    ? [warning('StatusWarning', object, note, 'follow the message, or see docs/operations/troubleshooting.md')]
+    ? [
+        warning(
+          'StatusWarning',
+          object,
+          note,
+          'follow the message, or see docs/operations/troubleshooting.md',
+        ),
+      ]
     : []
   const { reason, message, report } = await judge(stored, { ...objects, failures: [] })
   if (reason === 'Failed') {

@@ -52,7 +52,7 @@ export async function checkAggregation(reader: ClusterReader): Promise<readonly 
       'NoAggregation',
       object,
       'the cluster has no aggregation layer',
-      'install on Knative (docs/installation/installing.md)',
+      'install on Knative (docs/mint-service/running-on-knative.md)',
     ),
   ]
 }

@@ -220,7 +220,7 @@ spec:
                     Whether the controller restarts the workloads that reference the Secret. Defaults to true. It restarts
                     Deployments, StatefulSets and DaemonSets by setting the `login.credentials.cozystack.io/LOGIN` annotation on
                     their pod templates, where `LOGIN` is the name of the Login. It restarts Argo Rollouts by setting
-                    `spec.restartAt`. See docs/applications/logins-and-rotation.md#disabling-restarts.
+                    `spec.restartAt`. See docs/applications/logins-and-rotation.md#rotation-without-restarts.
                   type: boolean
                 overlapSeconds:
                   description: >-

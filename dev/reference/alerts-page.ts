@@ -46,7 +46,7 @@ export const ALERTS_PAGE: Page = {
   blocks: [
     'An alert fires once its condition has been true for the given duration. Its description tells you what to do. See [Monitoring](../operations/troubleshooting.md#alerts-and-dashboard) for how to install the alerts.',
     table(['alert', 'severity', 'duration', 'condition'], ALERT_RULES.map(rowOf)),
-    `[On Knative](../mint-service/running-on-knative.md#monitoring), ${namesOf(KNATIVE_RULES)} replaces the alerts of the mint service: ${namesOf(SERVICE_RULES)}.`,
+    `[On Knative](../mint-service/running-on-knative.md#in-production), ${namesOf(KNATIVE_RULES)} replaces the alerts of the mint service: ${namesOf(SERVICE_RULES)}.`,
     '## Controller readiness',
     'To detect dead connections, the controllers ask the API server to close each watch after 25 seconds. If a watch stays silent for 35 seconds, the controller logs `watch_failed`, and is not ready until a new watch delivers an event or closes on time. The watch on Credentials stays open instead, and the same limit applies to the time between [its heartbeats](api.md#watches).',
     'The Login controller is not ready for a minute after its watch on Credentials is rejected with `429`, because it then notices revocations late. See [Sizing](performance.md#sizing).',

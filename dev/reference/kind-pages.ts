@@ -59,7 +59,7 @@ const login: Page = {
     `${listOf(stallingReasons, 'conjunction')} also set the condition \`Stalled\`.`,
     tableByName(['reason', 'meaning', 'what to do'], READY_REASONS),
     '### Reasons of Rotatable',
-    'A blocking problem sets the condition to `False`. Any other problem is a warning and sets it to `Unknown`. [Some that would block are only warnings](rotation.md#problems-that-only-cause-a-warning) if the workload has survived an earlier rotation.',
+    'A blocking problem sets the condition to `False`. Any other problem is a warning and sets it to `Unknown`. [Some that would block are only warnings](../applications/rotation-problems.md#pre-rotation-checks) if the workload has survived an earlier rotation.',
     tableByName(['reason', 'finding', 'blocks', 'what to do'], ROTATABLE_REASONS),
     '### Reasons of Degraded',
     tableByName(['reason', 'meaning', 'what to do'], DEGRADED_REASONS),

@@ -1,4 +1,4 @@
-# Refreshes the admin token for Amazon RDS and Aurora. Apply it with secret.yaml. See docs/databases/admin-user.md.
+# Refreshes the admin token for Amazon RDS and Aurora. Apply it with secret.yaml. See examples/admin-token/README.md.
 apiVersion: v1
 kind: ServiceAccount
 metadata:

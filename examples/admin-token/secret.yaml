@@ -1,4 +1,4 @@
-# The admin Secret, and the permission to update it. See docs/databases/admin-user.md.
+# The admin Secret, and the permission to update it. See examples/admin-token/README.md.
 apiVersion: v1
 kind: Secret
 metadata: { name: orders-admin, namespace: db }

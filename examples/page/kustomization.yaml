@@ -1,4 +1,4 @@
-# Runs mintonce with the web UI enabled, behind oauth2-proxy. See docs/people/web-ui.md for what to change before you apply it.
+# Runs mintonce with the web UI enabled, behind oauth2-proxy. See examples/page/README.md for what to change before you apply it.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 resources:

@@ -281,6 +281,6 @@ describe.each(SCENARIOS)('on $name', LONG, (scenario) => {
     )
     for (const login of kept) await runAs(login, 'SELECT * FROM blue_view, later')
     await expect.poll(async () => (await green.status()).otherUsers.orphaned, SOON).toBeUndefined()
-    expect(page.left()).toEqual([])
+    expect(page.left('blue')).toEqual([])
   })
 })

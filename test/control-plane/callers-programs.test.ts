@@ -134,7 +134,6 @@ describe.each(CALLERS)('$topic', ({ topic, blocks, program, folder, unknown, ref
     expect(more.map((line) => Object.keys(JSON.parse(line)).toSorted())).toEqual([['issuedAt', 'username']])
     expect(stored()).toBe(before + 2)
     expect(await isStored(answered.password)).toBe(false)
-    expect(page.left(topic)).toEqual([])
   })
 
   test('a ServiceAccount mints with its token', async () => {

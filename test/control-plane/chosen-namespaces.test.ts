@@ -4,7 +4,6 @@ import { parse } from 'yaml'
 import { buildOverlay, objectsIn } from '../support/control-plane/shipped.ts'
 import type { Anything } from '../support/kube.ts'
 import { codeOf } from '../support/pages/code.ts'
-import { codesIn, readPage, rowsOf } from '../support/pages/page.ts'
 import { command } from '../support/processes/command.ts'
 import { ROOT } from '../support/root.ts'
 import { program } from '../support/tools/programs.ts'
@@ -35,15 +34,19 @@ function listPermissions({ roleRef, subjects, metadata: { namespace } }: Anythin
   })
 }
 
-test('docs/operations/security-and-permissions.md lists every permission that the overlay keeps, and the operator has only two', async () => {
-  const rows = rowsOf(
-    await readPage('docs/operations/security-and-permissions.md#cluster-wide-permissions'),
-    /`tokenreviews`/,
-  )
-  const listed = rows.map(
-    ([verbs, resource, object]) => `mintonce ${codesIn(verbs)} ${codesIn(resource)} ${codesIn(object)}`,
-  )
-  const expected = [...listed, 'mintonce-operator get namespaces ', 'mintonce-operator get logins ']
+test('the overlay keeps only these cluster-wide permissions', () => {
+  const expected = [
+    'mintonce create tokenreviews ',
+    'mintonce create subjectaccessreviews ',
+    'mintonce list rolebindings mintonce:accounts',
+    'mintonce get configmaps kube-system/extension-apiserver-authentication',
+    'mintonce get,update secrets mintonce/mintonce-ca',
+    'mintonce get,patch apiservices v1alpha1.credentials.cozystack.io',
+    'mintonce list applicationdefinitions ',
+    'mintonce get,list credentialtemplates ',
+    'mintonce-operator get namespaces ',
+    'mintonce-operator get logins ',
+  ]
   expect(bindingsIn(confined).flatMap(listPermissions).toSorted()).toEqual(expected.toSorted())
 })
 

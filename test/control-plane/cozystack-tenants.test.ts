@@ -183,5 +183,5 @@ test('an edit resumes a suspended release, and keeps its account Secrets', async
 })
 
 test('every command on the page was run', () => {
-  expect(page.left()).toEqual([])
+  expect(page.left('tenants')).toEqual([])
 })

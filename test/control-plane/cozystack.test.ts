@@ -396,13 +396,12 @@ test("the page's resource name finds our Credential next to Cozystack's resource
   expect(await readFile(join(page.folder, 'ca.crt'), 'utf8')).toBe(releases.cart.server.endpoint.tls.ca)
 })
 
-test('every command on the three Cozystack pages was run', () => {
-  expect(page.left()).toEqual([])
+test('every command on the two Cozystack pages was run', () => {
   const left = ['examples/cozystack/README.md', 'docs/platform/cozystack.md']
     .flatMap(fencesOf)
     .flatMap(({ mark, id }) => (id && (mark === 'cluster' || mark === 'served') && !ran.has(id) ? id : []))
-  // standalone.test.ts runs this one.
-  expect(left).toEqual(['#install-on-cozystack'])
+  // standalone.test.ts runs this one, and cozystack-tenants.test.ts those for tenants.
+  expect(left.filter((id) => !id.startsWith('#tenants-'))).toEqual(['#install-on-cozystack'])
 })
 
 test('docs/platform/installing-on-a-platform.md declares accounts without a patch of the CRD', async () => {

@@ -188,7 +188,7 @@ describe('docs/platform/installing-on-a-platform.md', () => {
   })
 
   test('every command on the page was run', () => {
-    expect(page.left()).toEqual([])
+    expect(page.left('platform')).toEqual([])
   })
 })
 

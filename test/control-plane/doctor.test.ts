@@ -152,7 +152,7 @@ test('with a default-deny policy, the guide and the printed patches allow every 
   onTestFinished(page.remove)
   await page.run('#network-allow-controllers')
   await page.run('#network-allow-database')
-  expect(page.left()).toEqual([])
+  expect(page.left('network')).toEqual([])
 
   // The random port of this API server is in no example.
   const remaining = await findBlocked()

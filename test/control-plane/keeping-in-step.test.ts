@@ -148,5 +148,5 @@ test('the documented commands delete the webhook configurations and then the sou
 })
 
 test('every command on the page was run', () => {
-  expect(page.left()).toEqual([])
+  expect(page.left('in-step')).toEqual([])
 })

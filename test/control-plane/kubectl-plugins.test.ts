@@ -8,7 +8,7 @@ import { type Aggregated, GROUP, startAggregated } from '../support/control-plan
 import { registerApiService } from '../support/control-plane/api-service.ts'
 import { type Admin, type Anything, adminOf, decode } from '../support/kube.ts'
 import { type ApiProxy, startApiProxy } from '../support/network/api-proxy.ts'
-import { type BlockId, codeOf, fencesOf } from '../support/pages/code.ts'
+import { type BlockId, codeOf } from '../support/pages/code.ts'
 import { type Followed, follow } from '../support/pages/follow.ts'
 import { readObjects } from '../support/pages/page.ts'
 import { declareReadmeAccount } from '../support/pages/readme-account.ts'
@@ -190,21 +190,14 @@ describe('the identity of the caller', () => {
   })
 })
 
-describe('docs/people/connecting-with-kubectl.md and its reference', () => {
+describe('docs/people/connecting-with-kubectl.md', () => {
   const SECRETS = '/api/v1/namespaces/default/secrets'
   const isCurrent = async (password = '') =>
     accepts(decode((await admin.get(`${SECRETS}/orders.web.account`)).data.password), password)
   let page: Followed
   const passwords: string[] = []
-  // The commands of the reference run in the same clone, because the guide has built the plugins there.
-  const leftInReference = new Set(
-    fencesOf('docs/people/connecting-with-kubectl.md')
-      .filter(({ mark }) => mark === 'cluster' || mark === 'served')
-      .map(({ id }) => id),
-  )
   const run = async (id: BlockId): Promise<string> => {
     const output = await page.run(id)
-    leftInReference.delete(id)
     passwords.push(...(output.match(/\b[A-Za-z0-9]{32}\b/g) ?? []))
     return output
   }
@@ -252,7 +245,6 @@ describe('docs/people/connecting-with-kubectl.md and its reference', () => {
     const output = await run('#kubectl-without-plugins')
     expect(output).toMatch(/^orders\.web +<none> +web +Minted /m)
     expect(await isCurrent(passwords.at(-1))).toBe(true)
-    expect([...page.left(), ...leftInReference]).toEqual([])
   })
 })
 
@@ -283,7 +275,7 @@ test('the commands in docs/operations/troubleshooting.md work', async () => {
   await page.run('#credentials-grant')
   await expect.poll(() => asJoe('mint', 'orders.web', '--', 'true'), SOON).toBe(0)
   expect(await asJoe('mint', 'orders.other')).toBe(3)
-  expect(page.left()).toEqual([])
+  expect(page.left('credentials')).toEqual([])
 })
 
 describe('--to-secret', () => {

@@ -268,5 +268,5 @@ test('a rehearsal from etcd removes what connects to the database, and nothing e
 
 test('every command on the page was run', () => {
   // second-cluster.test.ts runs that block, which needs an operator.
-  expect(page.left()).toEqual(['#operations-take-over'])
+  expect(page.left('operations')).toEqual(['#operations-take-over'])
 })

@@ -147,7 +147,7 @@ describe('docs/platform/installing-on-a-platform.md', () => {
   })
 
   test('every command on the page was run', () => {
-    expect(page.left()).toEqual([])
+    expect(page.left('restore')).toEqual([])
   })
 
   /** The release and this Secret, created again in a new namespace of the same name, as `kubectl apply` would. */

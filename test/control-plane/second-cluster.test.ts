@@ -351,7 +351,7 @@ describe.each(ENGINES)(
       const { code, stderr } = await green.run('mintonce', 'rotate-admin orders --no-tunnel')
       expect(code, stderr).toBe(0)
       expect(await green.revoke('web')).toBe(0)
-      expect(green.moving.left()).toEqual([])
+      expect(green.moving.left('delete')).toEqual([])
     })
   },
 )

@@ -48,8 +48,9 @@ beforeAll(async () => {
   // `npm ci` builds the commands.
   await cp(await ownBuild(), join(page.folder, 'dist'), { recursive: true })
 })
+let isCleanedUp = false
 afterAll(async () => {
-  if (page?.left().includes('#serverless-cleanup')) await page.run('#serverless-cleanup')
+  if (!isCleanedUp) await page?.run('#serverless-cleanup')
   await page?.remove()
 })
 
@@ -227,14 +228,9 @@ test('from zero pods, parallel jobs run without a failed query, and leave no pas
 })
 
 test('the cleanup removes the example and mintonce', async () => {
-  // The tests above have run three of these in their own way, to read their standard error or to stop them.
-  expect(page.left('serverless')).toEqual([
-    '#serverless-list',
-    '#serverless-ui',
-    '#serverless-plugin',
-    '#serverless-cleanup',
-  ])
+  expect(page.left('serverless')).toEqual([])
   await page.run('#serverless-cleanup')
+  isCleanedUp = true
   expect(await kubectl('get namespaces db shop mintonce --ignore-not-found -o name')).toBe('')
   expect(await kubectl('get clusterrolebindings -o name')).not.toContain('on-call')
 })

@@ -108,7 +108,7 @@ export function describeDoubts(
   })
   return [
     applications.length === 0 &&
-      'No application was found that should move, so the AccountSet has no entries. docs/databases/importing-an-existing-database.md shows how to add one.',
+      'No application was found that should move, so the AccountSet has no entries. docs/databases/importing-an-existing-database.md#clients-that-import-cannot-move shows how to add one.',
     unclear.length > 0 &&
       `The server's name appears in ${listOf(unclear.map(titleOf))}, but not with a user of this database. Check that before the last step.`,
     withAdminSecret.length > 0 &&

@@ -288,7 +288,8 @@ function warnOfDefiners(definers: readonly Definer[], user: DesiredUser): readon
       return `The user is the definer of ${code}. ${harm} Drop that code, or create it again with another definer.`
     }
     const harm = 'After a rotation, the other user cannot alter or dump that.'
-    const advice = 'See docs/applications/logins-and-rotation.md, which keeps one user.'
+    const advice =
+      'With dualPassword, the entry keeps one user: see docs/applications/logins-and-rotation.md#dual-passwords.'
     return rotates === 'twoUsers' ? `The user is the definer of ${code}. ${harm} ${advice}` : []
   })
 }

@@ -21,7 +21,7 @@ export const ACCOUNT_SET_REASONS: Readonly<Record<Reason, string>> = {
     'The server rejected the admin credentials. The message gives the cause, such as a wrong password, `pg_hba.conf` or a missing database. While nothing is pending, the operator retries a wrong password after up to ten minutes, or when the admin Secret changes.',
   ReadOnly: 'The server is read-only, and may be a replica. The message identifies the setting.',
   NotPrepared:
-    'The admin user [lacks a privilege](../databases/admin-user.md#troubleshooting-missing-privileges), even one that is required only for a future revocation, the server is too old, or a database is missing, either on a new server or with `createDatabase`. The message explains the fix.',
+    'The admin user [lacks a privilege](../databases/admin-user.md#least-privilege), even one that is required only for a future revocation, the server is too old, or a database is missing, either on a new server or with `createDatabase`. The message explains the fix.',
   OtherCluster:
     '[Another cluster holds the users](../operations/backup-and-restore.md#moving-to-another-cluster), so this one applies no password or revocation. In a separate environment, create the AccountSet again with `clusterName`. In a replacement, run the command in the message to take the users over.',
   CallFailed: 'A call to the Kubernetes API has failed, such as the write of an account Secret.',

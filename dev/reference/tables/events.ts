@@ -36,7 +36,7 @@ export const EVENTS = {
     Rendered: ['Normal', 'The Login controller has updated the Secret, and kept its password.'],
     Prepared: [
       'Normal',
-      'The Login controller has given the idle account [a first password](rotation.md#initial-password-of-the-idle-account) that is never shown.',
+      'The Login controller has given the idle account [a first password](../applications/logins-and-rotation.md#how-rotation-works) that is never shown.',
     ],
   },
   accountSet: {
@@ -75,7 +75,7 @@ export const EVENTS = {
     AccountSecretMissing: [
       'Warning',
       'A user of a deployed release has no Secret.',
-      'Mint, [convert](../platform/converting-applications.md) or [seed](../mint-service/gitops-and-webhooks.md#seeding-without-admission-webhooks). The annotation `credentials.cozystack.io/seed` [automates seeding](../mint-service/gitops-and-webhooks.md#seeding-users-that-are-added-later).',
+      'Mint, [convert](../platform/converting-applications.md) or [seed](../mint-service/gitops-and-webhooks.md#seeding-without-admission-webhooks). The annotation `credentials.cozystack.io/seed` [automates seeding](../mint-service/gitops-and-webhooks.md#seeding-without-admission-webhooks).',
     ],
     AccountSecretUnsound: ['Warning', "The Secret's value is not a valid verifier.", 'Mint.'],
     AccountSecretLeftover: [

@@ -27,7 +27,7 @@ export const FAILURE_CODES = {
     Unauthenticated: 'The token is missing, or was rejected.',
     IssuerUnavailable: "The token's OIDC issuer did not respond.",
     Forbidden:
-      'RBAC does not allow the call, or [a browser sent it from another origin](api.md#cross-origin-requests).',
+      'RBAC does not allow the call, or [a browser sent it from another origin](api.md#http-status-codes).',
     PersonBlocked:
       'The caller is [blocked](../people/offboarding-and-access-reviews.md#offboard-a-person) from minting in the teams of this namespace.',
     ImpersonationUnknown: 'The request has an `Impersonate-*` header that mintonce does not know.',
@@ -45,7 +45,7 @@ export const FAILURE_CODES = {
     EndDatePassed:
       'The [end date](../people/offboarding-and-access-reviews.md#setting-an-end-date) of the account or team has passed.',
     ExpiryUnavailable:
-      'The password would have an expiry time that [cannot be enforced](../mint-service/accounts-and-engines.md#when-a-ttl-is-rejected).',
+      'The password would have an expiry time that [cannot be enforced](../mint-service/accounts-and-engines.md#how-quickly-passwords-expire).',
     SecretForeign: "The account's Secret belongs to something else.",
     SecretImmutable: "The account's Secret is immutable.",
     SecretTerminating: "The account's Secret is being deleted.",
@@ -53,7 +53,7 @@ export const FAILURE_CODES = {
     ValueWouldBeAltered: 'In a dry run, an admission plugin changed the value.',
   },
   trouble: {
-    Overloaded: 'mintonce is at [its limits](performance.md#limits-under-load).',
+    Overloaded: 'mintonce is at [its limits](api.md#limits-under-load).',
     ServiceUnavailable:
       'mintonce cannot write its log. To the sender of an event, it means that the event must be sent again.',
     WriteRefused: 'Kubernetes rejected the write, or never received it.',

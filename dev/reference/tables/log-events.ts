@@ -15,7 +15,7 @@ export const LOG_EVENTS = {
     ],
     refused: [
       'info; error for a `5xx`; warn for `cross_origin`',
-      'A request to read Credentials has failed. With the reason `cross_origin`, [a browser on another origin](api.md#cross-origin-requests) has tried to write.',
+      'A request to read Credentials has failed. With the reason `cross_origin`, [a browser on another origin](api.md#http-status-codes) has tried to write.',
     ],
     expired: ['info', 'A password has expired and was revoked.'],
     expiry_failed: [
@@ -94,7 +94,7 @@ export const LOG_EVENTS = {
     metrics_failed: ['error', 'mintonce could not answer a scrape. Please report this as a bug.'],
     clock_differs: [
       'warn',
-      "mintonce's clock differs from the API server's. See [Clock skew](../mint-service/accounts-and-engines.md#clock-skew).",
+      "mintonce's clock differs from the API server's. See [Clock skew](../mint-service/accounts-and-engines.md#how-quickly-passwords-expire).",
     ],
   },
   sync: {

@@ -20,7 +20,7 @@ export const LOGIN_CONDITIONS: Readonly<Record<LoginCondition['type'], string>> 
 export const READY_REASONS: Readonly<Record<State['reason'], Advice>> = {
   Delivered: ['The Login is ready.', 'Nothing.'],
   Overlapping: [
-    'The old password still works, until [the overlap](../applications/logins-and-rotation.md#disabling-restarts) ends.',
+    'The old password still works, until [the overlap](../applications/logins-and-rotation.md#rotation-without-restarts) ends.',
     'Wait.',
   ],
   WaitingForHelper: ['Another controller process may be in the middle of a delivery.', 'Wait a few seconds.'],
@@ -30,7 +30,7 @@ export const READY_REASONS: Readonly<Record<State['reason'], Advice>> = {
   ],
   WaitingForRollout: [
     'A rotation of the only account is due, but the new pods of a Deployment or StatefulSet are not ready. The password is unchanged.',
-    'If this persists, [fix the rollout or roll it back](../applications/rotation-problems.md#rotation-is-waiting-for-a-rollout).',
+    'If this persists, [fix the rollout or roll it back](../applications/rotation-problems.md#pre-rotation-checks).',
   ],
   WaitingForPods: [
     'Some pods may still hold the old password. The password is not revoked, and no further rotation starts, until they are gone.',
@@ -90,7 +90,7 @@ export const ROTATABLE_REASONS: Readonly<Record<'NoObstacle' | Obstacle['reason'
       "Exempt the controller's updates from the webhook. Or use two accounts, and restart the workload manually.",
     ],
     ManualRestart: [
-      'A restart would not replace the pods. The workload is paused, has the update strategy `OnDelete` or a partition, or belongs to [Knative](rotation.md#applications-that-run-on-knative) or to [an operator that may undo the restart](rotation.md#workloads-that-an-operator-controls). It may also be an [Argo Rollout that cannot be restarted](../applications/gitops-and-helm-hooks.md#troubleshooting).',
+      'A restart would not replace the pods. The workload is paused, has the update strategy `OnDelete` or a partition, or belongs to [Knative](rotation.md#workloads-whose-restart-is-undone) or to [an operator that may undo the restart](rotation.md#workloads-whose-restart-is-undone). It may also be an [Argo Rollout that cannot be restarted](../applications/gitops-and-helm-hooks.md#argo-rollouts).',
       'With one account. Another controller causes only a warning, because it may replace the pods itself.',
       "Use two accounts. During a rotation, follow the Login's message.",
     ],
@@ -140,11 +140,11 @@ export const ROTATABLE_REASONS: Readonly<Record<'NoObstacle' | Obstacle['reason'
 export const DEGRADED_REASONS: Readonly<Record<string, Advice>> = {
   PodsLockedOut: [
     'An outage. Pods use a password that no longer works, and nothing is replacing it. They may still be ready.',
-    'Follow the message. See [Pods are locked out](../applications/rotation-problems.md#pods-are-locked-out).',
+    'Follow the message. See [Pods are locked out](../applications/rotation-problems.md#the-application-is-down).',
   ],
   WorkloadDown: [
     'An outage. A workload has no ready pod after a password change.',
-    'Fix the cause that the message names. See [A workload has no ready pod](../applications/rotation-problems.md#a-workload-has-no-ready-pod).',
+    'Fix the cause that the message names. See [A workload has no ready pod](../applications/rotation-problems.md#the-application-is-down).',
   ],
   PodsMayBeLockedOut: [
     'A warning. A Job or a finished init container has read a password that no longer works, but its pod has not failed.',

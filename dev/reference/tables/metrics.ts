@@ -43,7 +43,8 @@ export const METRICS = {
     },
     mintonce_overdue_passwords: {
       type: 'gauge',
-      meaning: 'Passwords that have [expired](../people/offboarding-and-access-reviews.md#password-expiry) but are not revoked yet.',
+      meaning:
+        'Passwords that have [expired](../people/offboarding-and-access-reviews.md#password-expiry) but are not revoked yet.',
     },
     mintonce_expiry_last_look_timestamp_seconds: {
       type: 'gauge',

@@ -1,5 +1,6 @@
 /** Finds overdue passwords, using one cluster-wide list or, failing that, one list per selected namespace. */
 import type { Deps } from '../../core/deps.ts'
+import { EXPIRES_LABEL } from '../../core/labels.ts'
 import { fail, ok, type Result } from '../../core/result.ts'
 import { isFresh } from '../../core/time-limit.ts'
 import { isForbidden, lacksPermission } from '../../k8s/forbidden-reads.ts'
@@ -9,7 +10,7 @@ import type { StoredSecret } from '../../k8s/objects.ts'
 import type { Target } from '../account.ts'
 import { BINDING, inNamespaces } from '../chosen-namespaces.ts'
 import { credentialNamedBy } from '../naming.ts'
-import { EXPIRES_LABEL, hasPassed, readExpiryTime } from '../secret/expiry-time.ts'
+import { hasPassed, readExpiryTime } from '../secret/expiry-time.ts'
 
 type Listed = Result<readonly Target[]>
 

@@ -3,6 +3,7 @@
  * A label repeats it, so that the API server can find overdue ones.
  */
 import { textAt } from '../../core/json.ts'
+import { EXPIRES_LABEL } from '../../core/labels.ts'
 import { rememberLast } from '../../core/shape.ts'
 import { cutBytes, parseDuration, parseTimestamp } from '../../core/text.ts'
 import type { Secret } from '../../k8s/objects.ts'
@@ -12,8 +13,6 @@ import { declaredLocation } from './origin.ts'
 import { readRecord } from './record.ts'
 import { type Value, valueId, valuesAt } from './value-location.ts'
 
-/** The label that holds the expiry time in seconds since the epoch, which a label selector can compare. */
-export const EXPIRES_LABEL = 'credentials.cozystack.io/expires'
 export const MAX_TTL = 'credentials.cozystack.io/max-ttl'
 
 export const MIN_SECONDS = 10

@@ -1,6 +1,7 @@
 /** Detects tools that manage a Secret and could revert a new password or a revocation, from the traces in its metadata. */
 import { type Remark, remark } from '../../core/finding.ts'
 import { own } from '../../core/json.ts'
+import { EXPIRES_LABEL } from '../../core/labels.ts'
 import { cutBytes } from '../../core/text.ts'
 import type { Secret } from '../../k8s/objects.ts'
 import {
@@ -67,7 +68,7 @@ function terraformWarning(secret: Secret, key: string): Remark | undefined {
   )
   return isManaged
     ? remark(
-        `Terraform manages this Secret, and its next run undoes this unless ignore_changes lists the key ${key} and the annotations ${ORIGIN} and ${HISTORY}`,
+        `Terraform manages this Secret, and its next run undoes this unless ignore_changes lists the key ${key}, the annotations ${ORIGIN} and ${HISTORY}, and the label ${EXPIRES_LABEL}`,
       )
     : undefined
 }

@@ -4,10 +4,11 @@
  */
 import type { Failure, KubeFailure } from '../../core/failure.ts'
 import { textAt } from '../../core/json.ts'
+import { EXPIRES_LABEL } from '../../core/labels.ts'
 import { fail, ok, type Result } from '../../core/result.ts'
 import type { Kube, WriteOptions } from '../../k8s/kube.ts'
 import type { Secret, StoredSecret } from '../../k8s/objects.ts'
-import { EXPIRES_LABEL, readExpiryTime } from '../secret/expiry-time.ts'
+import { readExpiryTime } from '../secret/expiry-time.ts'
 import { readRecord } from '../secret/record.ts'
 
 /** One conditional write, with what is needed to determine its outcome. */

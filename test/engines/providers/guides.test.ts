@@ -23,7 +23,7 @@ import {
 import { ROLE_KEYWORD } from '../../support/databases/role-keywords.ts'
 import type { DatabaseServer } from '../../support/databases/server.ts'
 import { imitateSupabase } from '../../support/databases/supabase.ts'
-import { codeOf, fencesOf } from '../../support/pages/code.ts'
+import { codeOf } from '../../support/pages/code.ts'
 import { asMaster, createProject, started } from './project.ts'
 
 vi.mock('../../../controllers/databases/mysql/client.ts', async (original) =>
@@ -40,16 +40,12 @@ async function chooseAdminUser(server: DatabaseServer, which: AdminUser, sql: st
   return {}
 }
 
-const rdsBlock = fencesOf('docs/databases/managed-services.md').find(({ block }) =>
-  block.includes('CREATE ROLE mintonce'),
-)
-const RDS_SQL = /<<EOF.*\n([\s\S]*)\nEOF/.exec(rdsBlock?.block ?? '')?.[1] ?? 'no SQL'
 const USUAL_SQL = codeOf('#login-postgresql')
 
 // biome-ignore format: a table
 const POSTGRESQL = [
-  { name: 'RDS for PostgreSQL 18', source: 'conda-forge', imitate: imitateRdsForPostgresql, sql: RDS_SQL },
-  { name: 'Aurora PostgreSQL 18', source: 'conda-forge', imitate: imitateAuroraPostgresql, sql: RDS_SQL },
+  { name: 'RDS for PostgreSQL 18', source: 'conda-forge', imitate: imitateRdsForPostgresql, sql: USUAL_SQL },
+  { name: 'Aurora PostgreSQL 18', source: 'conda-forge', imitate: imitateAuroraPostgresql, sql: USUAL_SQL },
   { name: 'Cloud SQL for PostgreSQL 15', source: 'debian', imitate: imitateCloudSqlPostgresql, sql: USUAL_SQL },
   { name: 'Azure with PostgreSQL 14', source: 'conda-forge-14', imitate: imitateAzurePostgresql, sql: USUAL_SQL },
   { name: 'Azure with PostgreSQL 18', source: 'conda-forge', imitate: imitateAzurePostgresql, sql: USUAL_SQL },

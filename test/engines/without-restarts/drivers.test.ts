@@ -1,4 +1,4 @@
-/** The recipes of docs/applications/logins-and-rotation.md with the real drivers. The test plays the kubelet. */
+/** The recipes of examples/libraries/README.md with the real drivers. The test plays the kubelet. */
 import { mkdtemp, rename, symlink, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'

@@ -181,5 +181,5 @@ test('the admin password can be rotated, also across a restart of the server, an
   await expectLeastPrivilege()
   await kubectl(`wait --for=condition=Ready --timeout=3m ${ACCOUNT_SET}`)
   await expectHealthy()
-  expect(page.left()).toEqual([])
+  expect(page.left('checklist')).toEqual([])
 })

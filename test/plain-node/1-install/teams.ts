@@ -212,6 +212,6 @@ export function testTeamsPage(asSuperuser: (sql: string) => Promise<string>): vo
     expect(await unlockedUsers()).toBe('')
     expect(await li.run('select user')).toContain('terminating connection due to administrator command')
     expect(await kubectl('-n db get credentials -o name')).not.toContain('analysts')
-    expect([...page.left(), ...offboarding.left()]).toEqual([])
+    expect([...page.left(), ...offboarding.left('teams')]).toEqual([])
   })
 }

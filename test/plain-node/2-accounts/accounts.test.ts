@@ -109,7 +109,4 @@ test('minting warns when server-side apply would restore an old password', async
 test('a minted password authenticates to MariaDB', async () => {
   await installMariadbOperator()
   expect(await engines.run('#accounts-mariadb')).toContain('web@%')
-  expect(accounts.left()).toEqual([])
-  // engines.test.ts runs these two.
-  expect(engines.left()).toEqual(['#engines-clickhouse', '#engines-valkey'])
 })

@@ -75,7 +75,7 @@ async function runJob(name: string): Promise<{ readonly succeeded: boolean; read
 const storedToken = async (): Promise<string> => atob((await get('-n db secret orders-admin')).data.password)
 
 beforeAll(async () => {
-  page = await open('docs/databases/admin-user.md')
+  page = await open('examples/admin-token/README.md')
   const data = { aws: STAND_IN, gcloud: STAND_IN, az: STAND_IN }
   await apply([
     { apiVersion: 'v1', kind: 'Namespace', metadata: { name: 'db' } },

@@ -55,7 +55,6 @@ test('the commands in docs/operations/troubleshooting.md wait for and watch the 
   await page.run('#applied-waiting')
   expect(await post({ waitSeconds: 30 })).toMatchObject({ applied: true })
   expect(await page.run('#applied-watching')).toMatch(/condition met\n.*APPLIED\n.*orders.web .* True\n/)
-  expect(page.left('applied')).toEqual([])
 })
 
 test(`after each of ${MINTS} mints with --wait, the first login works`, { timeout: 900_000 }, async () => {

@@ -42,7 +42,10 @@ beforeAll(withReadmeCluster)
 test.concurrent.for(RECIPES)('$name', { timeout: 900_000 }, async (recipe, { expect, onTestFinished }) => {
   const { name, id, file, pod, prints, logsIn } = recipe
   const example = `examples/any-cluster/${file}.yaml`
-  const page = await open('docs/mint-service/accounts-and-engines.md', (block) => `${block}\necho "$password"`)
+  const page = await open(
+    'docs/mint-service/accounts-and-engines.md',
+    (block) => `${block}\necho "$password"`,
+  )
   onTestFinished(async () => {
     await kubectl(`delete --ignore-not-found --grace-period=1 -f ${example}`)
     await page.remove()

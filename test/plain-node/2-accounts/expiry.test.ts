@@ -22,7 +22,7 @@ test('a person logs in to CloudNativePG, and the documented commands work', asyn
   expect(await page.run('#expiry-ttl')).toMatch(/expiresAt: (\S+)\n.*EXPIRES\n.* \1\n/)
   expect(await page.run('#expiry-limit')).toContain('expiresAt: ')
   expect(await page.run('#expiry-overdue-passwords')).toContain('orders.web.account')
-  expect(page.left()).toEqual([])
+  expect(page.left('expiry')).toEqual([])
 })
 
 test.each([false, true])(

@@ -213,5 +213,5 @@ test('a rotation returns to the first account, and --once reports the same state
   onTestFinished(guide.remove)
   expect(await guide.run('#logins-once')).toMatch(/^shop\/orders +Delivered/m)
   expect(guide.left('logins')).toEqual([])
-  expect(page.left()).toEqual([])
+  expect(page.left('logins')).toEqual([])
 })

@@ -244,7 +244,7 @@ describe("the README's account for a person", () => {
     expect(await asAdmin("select rolconfig from pg_roles where rolname = 'web'", 'default')).toBe(
       '{role=app}',
     )
-    expect(roles.left()).toEqual([])
+    expect(roles.left('roles')).toEqual([])
   })
 
   test('if the owner can log in, an attacker keeps access after a revocation, but not after the leak procedure', async () => {

@@ -306,8 +306,7 @@ describe.concurrent('a rotation', () => {
     await app.run('rollout status deployment/app --timeout=3m')
     await logsInAs(app, 'undo-b')
     expect(await app.run('exec deployment/app -- printenv VERSION')).toBe('good\n')
-    // The wait for sessions needs an AccountSet, so account-sets.test.ts runs that block.
-    expect(page.left()).toEqual(['#sets-waiting'])
+    expect(page.left()).toEqual([])
   })
 
   test("survives Helm upgrades and a broken release, if the Login is a hook that runs before the chart's migration", async ({

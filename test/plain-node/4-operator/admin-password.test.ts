@@ -108,7 +108,7 @@ test('the Secret records the rotation, and the operator exports its age', async 
       'mintonce_accountset_admin_password_age_seconds{namespace="db",accountset="orders",source="rotation"}',
     ),
   )
-  expect(page.left()).toEqual([])
+  expect(page.left('admin')).toEqual([])
 })
 
 test('doctor reports an unfinished rotation', async () => {

@@ -173,5 +173,5 @@ test('doctor reports a wrong port, a relay without a ready pod, and a missing Se
   expect([code, stderr]).toEqual([1, expect.stringContaining('it has no running pod')])
   await kubectl('-n db delete service/orders-relay')
   expect(await findTunnelProblems()).toEqual([expect.stringContaining('does not exist')])
-  expect(page.left()).toEqual([])
+  expect(page.left('relay')).toEqual([])
 })

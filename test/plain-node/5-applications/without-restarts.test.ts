@@ -1,4 +1,4 @@
-/** docs/applications/logins-and-rotation.md with Django, CloudNativePG and a real kubelet. */
+/** examples/libraries/README.md with Django, CloudNativePG and a real kubelet. */
 import { readFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { afterAll, beforeAll, expect, test } from 'vitest'

@@ -95,5 +95,6 @@ test('a second import and the status name only the administrator', async () => {
   expect(printed).toContain('The AccountSet db/shop exists, so no file was written.')
   const { status } = await get('-n db accountset shop')
   expect(status.otherUsers).toEqual({ count: 1, names: ['postgres'] })
-  expect(guide.left('existing')).toEqual([])
+  // The test with Flux runs that block.
+  expect(guide.left('existing')).toEqual(['#existing-flux-force'])
 })

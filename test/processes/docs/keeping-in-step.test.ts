@@ -3,13 +3,13 @@ import { parse } from 'yaml'
 import { readConfig } from '../../../src/config/config.ts'
 import { codeOf } from '../../support/pages/code.ts'
 import { readObjects, readPage, readText } from '../../support/pages/page.ts'
-import { answersTo, serveCommand } from '../../support/processes/cli.ts'
+import { answersTo, serveWorker } from '../../support/processes/cli.ts'
 
 const page = await readPage('docs/mint-service/gitops-and-webhooks.md')
 
 test('the sync request returns the documented response', async () => {
-  const { origin, stop } = await serveCommand([])
-  onTestFinished(async () => void (await stop()))
+  const { origin, stop } = await serveWorker([])
+  onTestFinished(async () => void (await stop('SIGTERM')))
   const script = codeOf('#in-step-call').replace('http://127.0.0.1:8080', origin)
   const [{ status, message }] = await answersTo(script)
   expect(status).toBe('Success')

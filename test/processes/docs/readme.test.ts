@@ -1,7 +1,7 @@
 import { expect, onTestFinished, test } from 'vitest'
 import { codeOf } from '../../support/pages/code.ts'
 import { readText } from '../../support/pages/page.ts'
-import { answersTo, serveCommand, serveWorker } from '../../support/processes/cli.ts'
+import { answersTo, runInShell, serveCommand, serveWorker } from '../../support/processes/cli.ts'
 
 test.each([
   ['npm start', serveWorker],
@@ -20,4 +20,17 @@ test.each([
   }
   const script = codeOf('#readme-curl').replace('http://127.0.0.1:8080', origin)
   expect(await answersTo(script)).toEqual([{ ...sample, status }])
+})
+
+test('the first steps of the curl page work after npm start', async () => {
+  const { origin, stop } = await serveWorker([])
+  onTestFinished(async () => void (await stop('SIGTERM')))
+  const onServer = (script: string) => script.replace('http://127.0.0.1:8080', origin)
+
+  const [minted, read, revoked] = await answersTo(onServer(codeOf('#curl-sandbox-calls')))
+  expect(minted.status).toMatchObject({ username: 'web', password: expect.stringMatching(/^\w{32}$/) })
+  expect(read.status.password).toMatchObject({ origin: 'Minted', id: minted.status.id })
+  expect([revoked.kind, revoked.status.password]).toEqual(['CredentialRequest', undefined])
+  const { stdout } = await runInShell(onServer(codeOf('#curl-sandbox-script')))
+  expect(stdout).toMatch(/^\w{32}\n$/)
 })

@@ -32,6 +32,9 @@ export const PAGES: readonly string[] = globSync(
   { cwd: ROOT },
 ).toSorted()
 
+/** Commands and expected output that tests need besides those of the pages. They have the same marks and IDs. */
+export const STEPS: readonly string[] = globSync('test/support/steps/*.md', { cwd: ROOT }).toSorted()
+
 const FENCE =
   /^(?:<!-- (?<mark>.*?)(?: (?<id>#\w+(?:-\w+)+))? -->\n)?```(?<language>\w*)\n(?<block>[\s\S]*?)^```$/gm
 
@@ -50,7 +53,7 @@ let manual: readonly Fence[] | undefined
 
 /** The blocks with this id, in order. Throws if there is none. */
 export function blocksOf(id: BlockId): readonly string[] {
-  manual ??= PAGES.flatMap(fencesOf)
+  manual ??= [...PAGES, ...STEPS].flatMap(fencesOf)
   const blocks = manual.filter((fence) => fence.id === id).map(({ block }) => block)
   if (blocks.length === 0) throw new Error(`no page has a code block with the id ${id}`)
   return blocks

@@ -21,7 +21,7 @@ export interface Page {
 const sectionsOf = (page: string): ReadonlyMap<string, string> =>
   new Map(page.split(/^(?=## )/m).map((text) => [anchorOf(/^#+ (.*)/.exec(text)?.[1] ?? ''), text]))
 
-/** Reads a page by its path in the checkout, or one section of it: `docs/mint-service/minting-with-curl.md#curl`. */
+/** Reads a page by its path in the checkout, or one section of it: `docs/mint-service/minting-with-curl.md#use-curl-in-a-script`. */
 export async function readPage(path: string): Promise<Page> {
   const [file = '', anchor] = path.split('#')
   const whole = await readText(file)

@@ -3,11 +3,8 @@ import { codeOf } from '../../support/pages/code.ts'
 import { readText } from '../../support/pages/page.ts'
 
 describe('examples/ci/README.md', () => {
-  test.each([
-    ['#ci-github-authentication', 'authentication.yaml'],
-    ['#ci-github-job', 'job.yaml'],
-  ] as const)('%s equals %s of the example', async (id, file) => {
-    expect(codeOf(id)).toBe(await readText(`examples/ci/github/${file}`))
+  test('shows the authentication settings of the example', async () => {
+    expect(codeOf('#ci-github-authentication')).toBe(await readText('examples/ci/github/authentication.yaml'))
   })
 
   test('shows the Role that the tests of the examples use, and the first binding of the example', async () => {

@@ -3,7 +3,7 @@ import { globSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { describe, expect, test } from 'vitest'
 import { includesCommand, runByCi } from '../../support/pages/ci-steps.ts'
-import { type Fence, fencesIn, fencesOf, PAGES } from '../../support/pages/code.ts'
+import { type Fence, fencesIn, fencesOf, PAGES, STEPS } from '../../support/pages/code.ts'
 import { readPage, readText } from '../../support/pages/page.ts'
 import { ROOT } from '../../support/root.ts'
 
@@ -21,7 +21,8 @@ const literals = (pattern: RegExp) =>
   )
 
 const askedFor = literals(/#\w+(?:-\w+)+/)
-const fences = PAGES.flatMap((page) => fencesOf(page).map((fence) => ({ ...fence, page })))
+const FILES = [...PAGES, ...STEPS]
+const fences = FILES.flatMap((page) => fencesOf(page).map((fence) => ({ ...fence, page })))
 
 describe('the tests', () => {
   test('refer only to block IDs that exist in the manual', () => {
@@ -38,7 +39,7 @@ describe('the tests', () => {
   })
 })
 
-describe.each(PAGES)('%s', (page) => {
+describe.each(FILES)('%s', (page) => {
   const own = fences.filter((fence) => fence.page === page)
   const saysWhyNot = ({ mark = '' }: Fence) => /^not run: .{10,}$/.test(mark)
 

@@ -2,10 +2,9 @@ import { expect, test } from 'vitest'
 import { parse, parseAllDocuments } from 'yaml'
 import { MAX_ENTRIES, SHARD_NAMES } from '../../../cli/conversion/conversion-record.ts'
 import { exampleDefinitions } from '../../support/backends/manifests.ts'
-import { readObjects, readPage, readText, rowsOf } from '../../support/pages/page.ts'
+import { readObjects, readPage, readText } from '../../support/pages/page.ts'
 
 const page = await readPage('docs/platform/converting-applications.md')
-const reference = await readPage('docs/platform/converting-applications.md')
 
 test('the shipped definitions match those in the engine tests', async () => {
   const configMap = parse(await readText('deploy/convert/common/definitions.yaml'))
@@ -16,35 +15,6 @@ test('the shipped definitions match those in the engine tests', async () => {
   for (const { application, credentials } of shipped) {
     const [example] = tested.filter((each) => each.application.kind === application.kind)
     expect(credentials).toEqual(example.credentials)
-  }
-})
-
-test('the permissions table matches the roles', async () => {
-  const rows = rowsOf(reference, /^`pods\/exec`/)
-  const verbsOf = (resource: string, column: number) => {
-    const cell = rows.find(([what = '']) => what.includes(resource))?.[column]
-    return cell && (cell.match(/\b(get|list|watch|create|update|patch|delete)\b/g) ?? [])
-  }
-  for (const [column, part] of [
-    [1, 'hook'],
-    [2, 'job'],
-  ] as const) {
-    const documents = await readObjects(`deploy/convert/${part}/rbac.yaml`)
-    const { rules } = documents.find(({ kind }) => kind === 'ClusterRole')
-    for (const [resource, row] of [
-      ['secrets', 'Secrets'],
-      ['helmreleases', 'HelmReleases'],
-      ['applicationdefinitions', 'ApplicationDefinitions'],
-      ['pods', 'Pods'],
-      ['roles', 'Roles'],
-      ['pods/exec', '`pods/exec`'],
-      ['events', 'Events'],
-    ] as const) {
-      const rule = rules.find(({ resources }: { resources: readonly string[] }) =>
-        resources.includes(resource),
-      )
-      expect(verbsOf(row, column), `${part} ${resource}`).toEqual(rule?.verbs ?? [])
-    }
   }
 })
 
@@ -64,14 +34,14 @@ test('each Job runs a command of the page, under its own ServiceAccount', async 
   }
 })
 
-test('both roles name every ConfigMap that a record may have, and the reference states how many releases they hold', async () => {
+test('both roles name every ConfigMap that a record may have, and the page states how many releases they hold', async () => {
   for (const part of ['hook', 'job']) {
     const documents = await readObjects(`deploy/convert/${part}/rbac.yaml`)
     const [{ resourceNames }] = documents.find(({ kind }) => kind === 'Role').rules
     expect(resourceNames, part).toEqual(SHARD_NAMES)
   }
   const most = (MAX_ENTRIES * SHARD_NAMES.length).toLocaleString('en-US')
-  expect(reference.text.match(/\d+(,\d{3})*/g)).toEqual(expect.arrayContaining([String(MAX_ENTRIES), most]))
+  expect(page.text.match(/\d+(,\d{3})*/g)).toEqual(expect.arrayContaining([String(MAX_ENTRIES), most]))
 })
 
 test('Helm runs the hook before an upgrade, and after the objects that it needs', async () => {

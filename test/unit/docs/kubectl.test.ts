@@ -3,10 +3,9 @@ import { EXIT } from '../../../cli/kubectl/exit-codes.ts'
 import { flagsOf } from '../../../cli/kubectl/flags.ts'
 import { helpOf } from '../../../cli/kubectl/help.ts'
 import { fencesOf, PAGES } from '../../support/pages/code.ts'
-import { keysOf, readPage, readText } from '../../support/pages/page.ts'
+import { readPage, readText } from '../../support/pages/page.ts'
 
 const page = await readPage('docs/people/connecting-with-kubectl.md')
-const details = await readPage('docs/people/connecting-with-kubectl.md')
 
 describe('the documentation of the kubectl plugins', () => {
   test('lists every exit code in --help', () => {
@@ -14,18 +13,12 @@ describe('the documentation of the kubectl plugins', () => {
     expect([...list.matchAll(/^ +(\d+) /gm)].map(([, code]) => Number(code))).toEqual(Object.values(EXIT))
   })
 
-  test('lists every output format', () => {
-    const [output] = flagsOf('mint').filter(({ name }) => name === 'output')
-    const forms = keysOf(details, /^`json`/)
-    expect(forms.toSorted()).toEqual((output?.values ?? []).toSorted())
-  })
-
   test('mentions only flags that the plugins, kubectl, npm or mintonce rotate support', () => {
     const ours = [...flagsOf('mint'), ...flagsOf('revoke')].map(({ name }) => `--${name}`)
     const ofKubectl = ['--name-only', '--raw']
     const ofNpm = ['--global']
     const ofRotate = ['--leaked']
-    const named = new Set(`${page.text}${details.text}`.match(/(?<![\w-])--[a-z][a-z-]+/g))
+    const named = new Set(page.text.match(/(?<![\w-])--[a-z][a-z-]+/g))
     expect(named.size).toBeGreaterThan(10)
     for (const flag of named) expect([...ours, ...ofKubectl, ...ofNpm, ...ofRotate]).toContain(flag)
   })

@@ -13,7 +13,8 @@ export interface Mention {
   readonly term?: string | undefined
 }
 
-const PAGE = /(?<page>(?:docs|examples|deploy)\/[\w/.-]+\.md|(?<![\w/])README\.md)(?:#(?<anchor>[\w-]+))?/.source
+const PAGE = /(?<page>(?:docs|examples|deploy)\/[\w/.-]+\.md|(?<![\w/])README\.md)(?:#(?<anchor>[\w-]+))?/
+  .source
 const quoted = (name: string) => `\\\\?"(?<${name}>[A-Z][^"\\\\]*)\\\\?"`
 const TERM = /see (?<term>[a-z]+[A-Z_]\w+)/.source
 const MENTION = new RegExp(

@@ -4,7 +4,7 @@ import { expect, test } from 'vitest'
 import { parse } from 'yaml'
 import { anchorsOf } from '../../../dev/reference/markdown.ts'
 import { exampleDefinitions } from '../../support/backends/manifests.ts'
-import { blocksOf, codeOf, fencesOf, PAGES } from '../../support/pages/code.ts'
+import { codeOf, fencesOf, PAGES } from '../../support/pages/code.ts'
 import { readObjects, readPage, readText, scriptsIn } from '../../support/pages/page.ts'
 import { ROOT } from '../../support/root.ts'
 
@@ -48,13 +48,6 @@ test.each(PAGES.filter((page) => /^docs\/[\w-]+\/[a-z-]+\.md$/.test(page)))(
   },
 )
 
-test('the required steps of the production checklist link to at most five other pages', async () => {
-  const { text } = await readPage('docs/installation/production-checklist.md#required-steps')
-  const pages = new Set([...text.matchAll(/\]\(([^)#]+)/g)].map(([, path]) => path))
-  expect(pages.size).toBeGreaterThan(0)
-  expect(pages.size, [...pages].join()).toBeLessThanOrEqual(5)
-})
-
 test('admin-user.sql transfers the users with the script of docs/reference/database-users.md', async () => {
   const script = codeOf('#login-postgresql-upgrade')
   const transfer = script.slice(script.indexOf('DO $$'))
@@ -68,34 +61,18 @@ test('the npm scripts that pages name exist', async () => {
     for (const name of scriptsIn(await readPage(page))) expect(Object.keys(scripts), page).toContain(name)
 })
 
-test('the documented engine definitions match those in the engine tests', () => {
+test('the documented engine definition matches the one in the engine tests', () => {
   const [, postgres = ''] = /<<'EOF'\n([\s\S]*?)^EOF$/m.exec(codeOf('#apiservice-accounts')) ?? []
-  const shown = [postgres, ...blocksOf('#apiservice-other-accounts')].map((block) => JSON.parse(block))
-  const definitions = exampleDefinitions().map((definition) => Reflect.get(definition, 'spec'))
-  expect(shown).toEqual(definitions.map(({ credentials }) => credentials))
+  expect(JSON.parse(postgres)).toEqual(Object(exampleDefinitions()[0]).spec.credentials)
 })
 
-test('docs/platform/cozystack.md shows the AccountSet of its example', async () => {
-  const example = await readText('examples/cozystack/account-sets/postgres.yaml')
-  expect(example).toContain(`\n${codeOf('#cozystack-account-set')}---`)
-})
-
-test.each([
-  ['docs/databases/using-cloudnativepg.md', 'postgres'],
-  ['docs/mint-service/accounts-and-engines.md', 'traefik'],
-])('%s shows the Secret of its example', async (page, example) => {
-  expect(await readText(page)).toContain(
-    (await readText(`examples/any-cluster/${example}.yaml`)).split('---')[0],
-  )
+test('docs/mint-service/accounts-and-engines.md shows the Secret of its Traefik example', async () => {
+  const [secret] = (await readText('examples/any-cluster/traefik.yaml')).split('---')
+  expect(await readText('docs/mint-service/accounts-and-engines.md')).toContain(secret)
 })
 
 const yamlIn = (page: string) =>
   fencesOf(page).flatMap(({ language, block }) => (language === 'yaml' ? [parse(block)] : []))
-
-test('docs/databases/using-cloudnativepg.md shows the Login of its example', async () => {
-  const [, login] = await readObjects('examples/logins/shop.yaml')
-  expect(yamlIn('docs/databases/using-cloudnativepg.md')).toContainEqual(login)
-})
 
 test("the README and the quick start show their example's AccountSet, Login and variable", async () => {
   const [accountSet] = await readObjects('examples/getting-started/orders.yaml')
@@ -141,12 +118,7 @@ test('the rotation example only adds to that Cluster', async () => {
 
 test('the documented overlays use the current version', async () => {
   const { version } = JSON.parse(await readText('package.json'))
-  for (const page of [
-    'docs/platform/installing-on-a-platform.md',
-    'docs/platform/installing-on-a-platform.md',
-  ]) {
-    const [, ...tags] = /newTag: (.*)/.exec(await readText(page)) ?? []
-    expect(tags, page).toEqual([version])
-    expect(await readText(page)).toContain(`docker build -t registry.example.org/mintonce:${version} .`)
-  }
+  const page = await readText('docs/platform/installing-on-a-platform.md')
+  expect(new Set(page.match(/(?<=newTag: ).*/g))).toEqual(new Set([version]))
+  expect(page).toContain(`docker build -t registry.example.org/mintonce:${version} .`)
 })

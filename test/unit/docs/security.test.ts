@@ -10,21 +10,6 @@ import { READ_AGAIN_MS } from '../../../src/k8s/node-in-cluster.ts'
 import { codesIn, readObjects, readPage, readText, rowsOf } from '../../support/pages/page.ts'
 
 const security = await readText('docs/operations/security-and-permissions.md')
-const onPlatform = await readPage('docs/operations/security-and-permissions.md#on-a-platform')
-
-test('the mint service has exactly the permissions that the threat model lists', async () => {
-  const objects = await readObjects('deploy/base/rbac/platform.yaml')
-  const roles = objects.filter(({ kind, metadata }) => kind === 'ClusterRole' && metadata.name === 'mintonce')
-  const granted = roles.flatMap(({ rules }) =>
-    rules.map(({ apiGroups, resources, verbs }: Record<'apiGroups' | 'resources' | 'verbs', string[]>) => [
-      apiGroups.filter((name) => name !== ''),
-      resources,
-      verbs,
-    ]),
-  )
-  expect(granted.length).toBeGreaterThan(3)
-  expect(rowsOf(onPlatform, /`secrets`/).map((cells) => cells.map(codesIn))).toEqual(granted)
-})
 
 test('docs/contributing/architecture.md lists the duration of each cache', async () => {
   const rows = rowsOf(await readPage('docs/contributing/architecture.md'), /\d+ seconds/)

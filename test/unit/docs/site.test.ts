@@ -14,8 +14,8 @@ test.each([
   ],
   [
     'docs/operations/leaked-passwords.md',
-    '../people/connecting-with-kubectl.md#port-forwarding',
-    '/docs/people/connecting-with-kubectl.md#port-forwarding',
+    '../people/connecting-with-kubectl.md#installation',
+    '/docs/people/connecting-with-kubectl.md#installation',
   ],
   ['docs/operations/leaked-passwords.md', '../../README.md', '/index.md'],
   ['docs/operations/leaked-passwords.md', '../reference', '/docs/reference/index.md'],

@@ -116,7 +116,7 @@ spec:
                   and DaemonSets by setting the `login.credentials.cozystack.io/LOGIN`
                   annotation on their pod templates, where `LOGIN` is the name of
                   the Login. It restarts Argo Rollouts by setting `spec.restartAt`.
-                  See docs/applications/logins-and-rotation.md#disabling-restarts.
+                  See docs/applications/logins-and-rotation.md#rotation-without-restarts.
                 type: boolean
               rotation:
                 description: The rotation settings. If this field is not set, the

@@ -297,7 +297,8 @@ export interface TeamSpec {
   readonly privileges?: readonly string[]
   /**
    * The maximum TTL of a member's password, such as `8h`. Must be at least `10s`. It is required because
-   * Kubernetes cannot detect when someone leaves a group. See docs/people/offboarding-and-access-reviews.md.
+   * Kubernetes cannot detect when someone leaves a group. See
+   * docs/people/offboarding-and-access-reviews.md.
    */
   readonly maxTTL: string
   /**

@@ -113,7 +113,7 @@ export interface LoginSpec {
    * restarts Deployments, StatefulSets and DaemonSets by setting the
    * `login.credentials.cozystack.io/LOGIN` annotation on their pod templates, where `LOGIN` is the name
    * of the Login. It restarts Argo Rollouts by setting `spec.restartAt`. See
-   * docs/applications/logins-and-rotation.md#disabling-restarts.
+   * docs/applications/logins-and-rotation.md#rotation-without-restarts.
    */
   readonly restart?: boolean
   /**
@@ -123,7 +123,8 @@ export interface LoginSpec {
   readonly overlapSeconds?: number
   /**
    * How many seconds the controller waits between minting a password and writing the Secret, if the
-   * engine does not report when the password is applied. Defaults to 10. See docs/mint-service/accounts-and-engines.md.
+   * engine does not report when the password is applied. Defaults to 10. See
+   * docs/mint-service/accounts-and-engines.md.
    */
   readonly settleSeconds?: number
   /**

@@ -506,10 +506,22 @@ describe('doctor', () => {
   })
 })
 
-describe('check of dualPassword', async () => {
-  const manifests = parseAllDocuments(
-    /```yaml\n(.*?)```/s.exec(await readText('docs/applications/logins-and-rotation.md'))?.[1] ?? '',
-  )
+describe('check of dualPassword', () => {
+  const manifests = parseAllDocuments(`
+apiVersion: delivery.credentials.cozystack.io/v1alpha1
+kind: AccountSet
+metadata: {name: mariadb, namespace: db}
+spec:
+  server: {engine: mariadb, adminSecret: mariadb-admin, host: mariadb, database: blog}
+  accounts:
+    - {name: web, username: wordpress, access: owner, deliverTo: shop/blog, dualPassword: true}
+---
+apiVersion: delivery.credentials.cozystack.io/v1alpha1
+kind: Login
+metadata: {name: blog, namespace: shop}
+spec:
+  credentials: {namespace: db, names: [mariadb.web-a, mariadb.web-b]}
+`)
   const checkWith = (server: object, account: object) => {
     const [accountSet, login] = manifests.map((document) => document.toJS())
     Object.assign(accountSet.spec.server, server)
@@ -517,7 +529,7 @@ describe('check of dualPassword', async () => {
     return checkObjects([accountSet, login])
   }
 
-  test("the page's example passes without a warning", async () => {
+  test('a valid entry passes without a warning', async () => {
     expect(await checkWith({}, { adopt: true })).toMatchObject({ code: 0, stderr: '' })
   })
 

@@ -133,14 +133,8 @@ const WARNINGS = [
     KAFKA_USER.replace('name: web', '$&, annotations: {strimzi.io/pause-reconciliation: "true"}'),
   ],
   ['of KafkaUser "web" is for this user, but does not name', PLAIN, KAFKA_USER.replace(FROM, '')],
-  [
-    'change it in Grafana, as examples/any-cluster/README.md shows',
-    codeOf('#recipes-grafana-account'),
-  ],
-  [
-    'change it in Harbor, as examples/any-cluster/README.md shows',
-    codeOf('#recipes-harbor-account'),
-  ],
+  ['change it in Grafana, as examples/any-cluster/README.md shows', codeOf('#recipes-grafana-account')],
+  ['change it in Harbor, as examples/any-cluster/README.md shows', codeOf('#recipes-harbor-account')],
   ['not checked against Cluster "db" (cnpg.io/v1)', PG, inGroup('cnpg.io/v1')('Cluster', roles())],
   [`only with the label ${TOPOLOGY}`, withKey('rabbitmq-sha512', 'passwordHash')],
   ['takes a hash under the key password for the password itself', secret('rabbitmq-sha512', TOPOLOGY)],

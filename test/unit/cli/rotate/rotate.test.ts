@@ -531,8 +531,7 @@ describe('--leaked', () => {
 })
 
 describe("a Login that delivers an AccountSet's admin Secret", () => {
-  const PROCEDURE =
-    '"If a Login delivers the admin Secret" in docs/operations/leaked-passwords.md'
+  const PROCEDURE = '"If a Login delivers the admin Secret" in docs/operations/leaked-passwords.md'
   const unreported = ({ status }: Anything) => {
     status.conditions = [{ type: 'Applied', status: 'Unknown', reason: 'NotReported', message: 'no engine' }]
   }

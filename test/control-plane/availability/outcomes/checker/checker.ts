@@ -10,7 +10,7 @@ import { ROUND_SECONDS } from './clock.ts'
 import { trackPasswords } from './passwords.ts'
 import { describeTruth, findTruth, type Truth } from './truth.ts'
 
-/** See "What the status guarantees" in docs/reference/rotation.md. */
+/** See the four rules in ../README.md. */
 export type Rule = 1 | 2 | 3 | 4
 
 export interface Violation {

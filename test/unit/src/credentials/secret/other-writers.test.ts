@@ -22,6 +22,7 @@ test.each<[object, string?]>([
   [{ managedFields: [by('kustomize-controller', VALUE, 'Apply')] }, "Flux's Kustomization"],
   [{ managedFields: [by('argocd-controller', VALUE)] }, 'Argo CD'],
   [{ managedFields: [by('HashiCorp')] }, 'ignore_changes lists the key users'],
+  [{ managedFields: [by('HashiCorp')] }, 'the label credentials.cozystack.io/expires'],
   [{ managedFields: [by('terraform-provider-kubernetes_v2.38.0_x5')] }, 'Terraform manages'],
   [ownedBy('ExternalSecret'), 'ExternalSecret "db" owns'],
   [{ annotations: EXTERNAL_SECRETS }, 'External Secrets writes'],
