@@ -1,4 +1,4 @@
-/** The table under "Threat model" in docs/databases/access-levels.md, row by row. */
+/** What each kind of user can and cannot do under the access levels. */
 import { expect, test } from 'vitest'
 import { addLevels, createShop, may, type Shop, superuserOf } from './access-kit.ts'
 import { existingShop } from './access-postgresql.ts'

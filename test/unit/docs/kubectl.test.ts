@@ -13,14 +13,16 @@ describe('the documentation of the kubectl plugins', () => {
     expect([...list.matchAll(/^ +(\d+) /gm)].map(([, code]) => Number(code))).toEqual(Object.values(EXIT))
   })
 
-  test('mentions only flags that the plugins, kubectl, npm or mintonce rotate support', () => {
+  test('mentions only flags that the plugins, or the other programs on the page support', () => {
     const ours = [...flagsOf('mint'), ...flagsOf('revoke')].map(({ name }) => `--${name}`)
-    const ofKubectl = ['--name-only', '--raw']
-    const ofNpm = ['--global']
-    const ofRotate = ['--leaked']
-    const named = new Set(page.text.match(/(?<![\w-])--[a-z][a-z-]+/g))
+    const ofOthers = [
+      ...['--audience', '--global'],
+      ...['--format', '--file', '--clean', '--no-owner', '--no-privileges'],
+      ...['--single-transaction', '--no-tablespaces', '--set-gtid-purged', '--skip-force'],
+    ]
+    const named = new Set(page.text.match(/(?<![\w-])--[a-z][a-z-]*[a-z]/g))
     expect(named.size).toBeGreaterThan(10)
-    for (const flag of named) expect([...ours, ...ofKubectl, ...ofNpm, ...ofRotate]).toContain(flag)
+    for (const flag of named) expect([...ours, ...ofOthers]).toContain(flag)
   })
 })
 

@@ -7,7 +7,7 @@ import {
 } from '../../../src/auth/key-set.ts'
 import { readConfig } from '../../../src/config/config.ts'
 import { READ_AGAIN_MS } from '../../../src/k8s/node-in-cluster.ts'
-import { codesIn, readObjects, readPage, readText, rowsOf } from '../../support/pages/page.ts'
+import { readObjects, readPage, readText, rowsOf } from '../../support/pages/page.ts'
 
 const security = await readText('docs/operations/security-and-permissions.md')
 

@@ -1,4 +1,4 @@
-/** The PgBouncer settings that the status prints. docs/databases/pgbouncer.md explains each one. */
+/** The PgBouncer settings that the status prints. See docs/databases/pgbouncer.md. */
 import { visible } from '../../../../src/core/text.ts'
 import type { Endpoint } from '../../endpoint.ts'
 import { LOOKUP_FUNCTION } from './names.ts'
