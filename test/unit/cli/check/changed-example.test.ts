@@ -62,7 +62,7 @@ const databaseRole = (spec: object, namespace = 'db') => ({
 })
 const member = (account: string, role: string) =>
   new RegExp(
-    `${account}.account": warning: .* member of the role "${role}", which can log in.*postgresql-roles.md`,
+    `${account}.account": warning: .* member of the role "${role}", which can log in.*using-cloudnativepg.md`,
   )
 const BOTH_IN_APP = [member('web-a', 'app'), member('web-b', 'app')]
 
@@ -101,7 +101,7 @@ describe('a member of a role that can log in', () =>
 const uri = (host: string, query = '') => `postgresql://{username}:{password}@${host}/app${query}`
 const OPTIONS = '?options=-c%20role%3Dapp'
 const NO_ROLE =
-  /warning: no manifest shows .*: run ALTER ROLE "web-a" SET role = "app"; ALTER ROLE "web-b" SET role = "app" \(docs\/databases\/postgresql-roles.md\)$/
+  /warning: no manifest shows .*: run ALTER ROLE "web-a" SET role = "app"; ALTER ROLE "web-b" SET role = "app" \(docs\/databases\/using-cloudnativepg.md\)$/
 const DROPPED = /^problem .* Pooler "orders-pool" silently drops.*: remove that option, and run ALTER ROLE/
 const script = (text: string, namespace = 'db') => ({
   apiVersion: 'v1',
