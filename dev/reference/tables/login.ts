@@ -42,7 +42,7 @@ export const READY_REASONS: Readonly<Record<State['reason'], Advice>> = {
   ],
   WaitingForAccount: [
     'An account does not exist, does not name this Login, or lacks the address that `spec.secret.data` uses.',
-    'Check `spec.credentials`, [the consent](../applications/logins-and-rotation.md#authorizing-a-login) and [the address](../applications/logins-and-rotation.md#customizing-the-secret).',
+    'Check `spec.credentials`, [the consent](../applications/logins-and-rotation.md#authorizing-a-login) and [the address](../mint-service/accounts-and-engines.md#connection-address).',
   ],
   EngineRefuses: [
     'The operator reports an error for an account, or has no role for it.',
