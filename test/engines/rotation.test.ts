@@ -215,7 +215,7 @@ test('nothing is minted until the old account is drained, and then the rotation 
 })
 
 const BEFORE_THE_ENGINE = ['before', /another client has changed it/] as const
-/** The earlier one tries to log in for a minute. test/unit/docs/rotation.test.ts has that case in memory. */
+/** The earlier one tries to log in for a minute. test/unit/examples/rotation.test.ts has that case in memory. */
 const AFTER_THE_ENGINE = ['after', /the engine still rejects web-a/] as const
 const OVERLAPS = sized({ usual: [BEFORE_THE_ENGINE], soak: [BEFORE_THE_ENGINE, AFTER_THE_ENGINE] })
 
