@@ -140,7 +140,7 @@ export const ROTATABLE_REASONS: Readonly<Record<'NoObstacle' | Obstacle['reason'
 export const DEGRADED_REASONS: Readonly<Record<string, Advice>> = {
   PodsLockedOut: [
     'An outage. Pods use a password that no longer works, and nothing is replacing it. They may still be ready.',
-    'Follow the message. See [Pods are locked out](../applications/rotation-problems.md#the-application-is-down).',
+    'Follow the message. See [The application is down](../applications/rotation-problems.md#the-application-is-down).',
   ],
   WorkloadDown: [
     'An outage. A workload has no ready pod after a password change.',
