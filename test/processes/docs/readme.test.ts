@@ -1,13 +1,15 @@
 import { expect, onTestFinished, test } from 'vitest'
 import { codeOf } from '../../support/pages/code.ts'
 import { readText } from '../../support/pages/page.ts'
-import { answersTo, runInShell, serveCommand, serveWorker } from '../../support/processes/cli.ts'
+import { answersTo, serveCommand, serveWorker } from '../../support/processes/cli.ts'
+import { command } from '../../support/processes/command.ts'
+import { ROOT } from '../../support/root.ts'
 
 test.each([
   ['npm start', serveWorker],
   ['npm run dev', serveCommand],
-])("on %s, the README's curl command returns the response that it shows", async (command, serve) => {
-  expect(await readText('README.md')).toContain(`run \`${command}\``)
+])("on %s, the README's curl command returns the response that it shows", async (start, serve) => {
+  expect(await readText('README.md')).toContain(`run \`${start}\``)
   const { origin, stop } = await serve([])
   onTestFinished(async () => void (await stop('SIGTERM')))
 
@@ -31,6 +33,7 @@ test('the first steps of the curl page work after npm start', async () => {
   expect(minted.status).toMatchObject({ username: 'web', password: expect.stringMatching(/^\w{32}$/) })
   expect(read.status.password).toMatchObject({ origin: 'Minted', id: minted.status.id })
   expect([revoked.kind, revoked.status.password]).toEqual(['CredentialRequest', undefined])
-  const { stdout } = await runInShell(onServer(codeOf('#curl-sandbox-script')))
-  expect(stdout).toMatch(/^\w{32}\n$/)
+  // The script needs the real curl.
+  const ended = await command('sh', ['-ec', onServer(codeOf('#curl-sandbox-script'))], { cwd: ROOT })
+  expect(ended).toMatchObject({ code: 0, stdout: expect.stringMatching(/^\w{32}\n$/), stderr: '' })
 })
