@@ -144,7 +144,6 @@ describe('the replacement for kubectl get credentials', () => {
 
   test.each([
     ...RUNBOOKS.filter((page) => page.startsWith('docs/operations/')),
-    'docs/operations/troubleshooting.md',
     'docs/people/offboarding-and-access-reviews.md',
     'docs/databases/tls-for-clients.md',
   ])('is linked from %s', async (page) => {

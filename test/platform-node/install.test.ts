@@ -64,7 +64,7 @@ describe('docs/platform/installing-on-a-platform.md', () => {
     )
   })
 
-  test('the command line works in a pod, as described in docs/platform/installing-on-a-platform.md', async () => {
+  test('the command line works in a pod', async () => {
     const script = codeOf('#restore-in-a-pod')
     expect(await succeed('bash', ['-ec', script])).toContain('postgres-orders.web.account')
   })
