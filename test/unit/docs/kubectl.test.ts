@@ -13,10 +13,10 @@ describe('the documentation of the kubectl plugins', () => {
     expect([...list.matchAll(/^ +(\d+) /gm)].map(([, code]) => Number(code))).toEqual(Object.values(EXIT))
   })
 
-  test('mentions only flags that the plugins, or the other programs on the page support', () => {
+  test('mentions only flags that the plugins or the other programs on the page support', () => {
     const ours = [...flagsOf('mint'), ...flagsOf('revoke')].map(({ name }) => `--${name}`)
     const ofOthers = [
-      ...['--audience', '--global'],
+      ...['--audience', '--raw', '--global'],
       ...['--format', '--file', '--clean', '--no-owner', '--no-privileges'],
       ...['--single-transaction', '--no-tablespaces', '--set-gtid-purged', '--skip-force'],
     ]
