@@ -40,7 +40,10 @@ interface WatchOptions {
 }
 
 interface WatchServices {
-  readonly kube: Pick<Kube, 'getSecret' | 'listSecrets' | 'watchSecrets' | 'serverNow'>
+  readonly kube: Pick<Kube, 'getSecret' | 'listSecrets' | 'watchSecrets' | 'serverNow'> & {
+    /** Whether the watch on Secrets is forbidden, and therefore reports no change. */
+    readonly isIdle?: () => boolean
+  }
   readonly engines: Engines
 }
 
@@ -49,6 +52,7 @@ type ListPosition = Omit<Page<never>, 'items'>
 
 /** One open watch. */
 interface Watch extends WatchContext {
+  readonly kube: WatchServices['kube']
   readonly options: WatchOptions
   /** Adds a page of the initial list to the tracker. */
   readonly trackPage: (next?: string) => Promise<Result<ListPosition>>
@@ -202,7 +206,8 @@ async function* sendChanges(
 
   for await (const next of inbox) {
     if (next === 'tick' || next === 'news') {
-      yield* recheckDue(next)
+      // An idle watch would judge Secrets that may have changed or gone since the list.
+      if (!watch.kube.isIdle?.()) yield* recheckDue(next)
     } else {
       const event = await translate(next)
       if (event) yield event

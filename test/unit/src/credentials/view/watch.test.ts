@@ -2,6 +2,7 @@
 import { afterEach, beforeEach, expect, onTestFinished, test, vi } from 'vitest'
 import { noMetrics } from '../../../../../src/core/deps.ts'
 import { fail } from '../../../../../src/core/result.ts'
+import { visibleSecrets } from '../../../../../src/credentials/chosen-namespaces.ts'
 import { watchCredentials } from '../../../../../src/credentials/view/watch.ts'
 import { createEngines } from '../../../../../src/engines/applied.ts'
 import { accountOf, accountSetOf, HISTORY, watchedKube } from '../../../../support/in-memory/watched-kube.ts'
@@ -13,10 +14,16 @@ afterEach(() => void vi.useRealTimers())
 const COUNT = 1200
 const FAILED = { state: 'Failed', message: 'the disk is full' }
 
-async function startWatch({ count = COUNT, maxBytes = Number.POSITIVE_INFINITY, after = '' } = {}) {
+async function startWatch({
+  count = COUNT,
+  maxBytes = Number.POSITIVE_INFINITY,
+  after = '',
+  isForbidden = false,
+} = {}) {
   const secrets = Array.from({ length: count }, (_, index) => accountOf(index))
   const api = watchedKube(secrets, [accountSetOf(secrets)])
   const { kube } = api
+  const watchSecrets = async () => fail({ reason: 'kube_forbidden', call: 'watch Secrets' })
   const engines = createEngines({
     kube,
     now: Date.now,
@@ -28,7 +35,7 @@ async function startWatch({ count = COUNT, maxBytes = Number.POSITIVE_INFINITY, 
   onTestFinished(() => stop.abort())
   const held = { bytes: 0 }
   const watched: Anything = await watchCredentials(
-    { kube, engines },
+    { kube: isForbidden ? visibleSecrets({ ...kube, watchSecrets } as Anything) : kube, engines },
     {
       namespace: 'shop',
       after: after || undefined,
@@ -87,6 +94,16 @@ test('ends with an error if a later page does not fit into the quota', async () 
     501,
     { type: 'ERROR', failure: { reason: 'overloaded' } },
   ])
+})
+
+test.each([
+  [false, ['MODIFIED', 'BOOKMARK']],
+  [true, []],
+])('if watching Secrets is forbidden (%s), a changed condition sends %j', async (isForbidden, types) => {
+  const { secrets, setWatches, events } = await startWatch({ count: 2, isForbidden })
+  setWatches.send('MODIFIED', accountSetOf(secrets.slice(1)))
+  await vi.advanceTimersByTimeAsync(15_000)
+  expect(events.map(({ type }) => type)).toEqual(types)
 })
 
 test('sends the whole Credential when only its condition changes', async () => {
