@@ -1,5 +1,5 @@
 /** What the operator reads from the Secret of an account, a team or a member, and writes to it. It never sets a password. */
-import { hash } from 'node:crypto'
+import { sha256Hex } from '#digests'
 import { checksCertificate, type PublicCa, type TlsMode } from '../../../src/core/client-tls.ts'
 import { textAt } from '../../../src/core/json.ts'
 import { ACCOUNT_LABEL, ACCOUNT_SET_LABEL, TEAM_LABEL } from '../../../src/core/labels.ts'
@@ -78,7 +78,7 @@ const MAX_BYTES = 1024
 const cut = (text: string | undefined) => (text ? cutBytes(text, MAX_BYTES) : undefined)
 
 /** A reconciliation compares the same CA with each Secret of its AccountSet. */
-const digestCa = rememberLast((text) => hash('sha256', text))
+const digestCa = rememberLast(sha256Hex)
 
 /** Truncates an annotation for a summary. A CA can be longer than `MAX_BYTES`, so it is replaced with its digest. */
 const summarizeAnnotation = (key: keyof Annotations, text: string | undefined) =>
