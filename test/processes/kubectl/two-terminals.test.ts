@@ -13,7 +13,7 @@ import { ended } from '../../support/processes/cli.ts'
 import { bareEnv } from '../../support/processes/program.ts'
 import { builtFile } from '../../support/tools/own-build.ts'
 
-// Real plug-ins that share a TMPDIR. test/unit/cli/kubectl/terminals.test.ts has the races.
+// Real plugins that share a TMPDIR. test/unit/cli/kubectl/terminals.test.ts has the races.
 
 const NOTICE = { reason: 'OwnPasswordOnly', message: 'only your own password was revoked' }
 
