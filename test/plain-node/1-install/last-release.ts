@@ -1,6 +1,6 @@
 /** The pods of the last release, and a clone of each version in which to follow docs/installation/upgrading.md. */
 import { cp, readFile, rm, writeFile } from 'node:fs/promises'
-import { join } from 'node:path'
+import { dirname, join } from 'node:path'
 import { expect } from 'vitest'
 import { parse, stringify } from 'yaml'
 import { PATIENT } from '../../support/backends/settings.ts'
@@ -8,8 +8,10 @@ import type { Anything } from '../../support/kube.ts'
 import { get, kubectl, retry, rolledOut } from '../../support/node/cluster.ts'
 import { IMAGES } from '../../support/node/images.ts'
 import { open } from '../../support/node/install.ts'
+import { program } from '../../support/tools/programs.ts'
 import { buildRelease, LAST_RELEASE } from '../../support/tools/releases.ts'
 import { withoutMintonce, withoutOperator } from '../states.ts'
+import { installReleasedChart } from './released-chart.ts'
 
 const PAGE = 'docs/installation/upgrading.md'
 /** Two replicas of the mint service, the Login controller and the operator. */
@@ -33,12 +35,22 @@ async function customize(deploy: string, image: string): Promise<void> {
   await writeFile(file, stringify({ ...component, images, patches: [{ target, patch }] }))
 }
 
-export type Clones = Awaited<ReturnType<typeof installLastRelease>>
+/** The last release's pods, with the page's commands for the tool that has installed them. */
+export interface Installation {
+  readonly upgrade: () => Promise<unknown>
+  readonly rollBack: () => Promise<unknown>
+  /** Uninstalls whichever version is running. */
+  readonly remove: () => Promise<unknown>
+}
 
-/** Replaces whatever is installed. */
-export async function installLastRelease() {
+async function uninstall(): Promise<void> {
   await withoutOperator()
   await withoutMintonce()
+}
+
+/** Replaces whatever is installed. */
+export async function installWithKustomize(): Promise<Installation> {
+  await uninstall()
   const [current, released] = [await open(PAGE), await open(PAGE)]
   await customize(join(current.folder, 'deploy'), IMAGES.mintonce)
 
@@ -48,7 +60,25 @@ export async function installLastRelease() {
   await customize(deploy, IMAGES.released)
   await kubectl('apply -k', join(deploy, 'complete'))
   await rolledOut('mintonce')
-  return { current, released, remove: () => Promise.all([current.remove(), released.remove()]) }
+  return {
+    upgrade: () => current.run('#upgrading-apply'),
+    rollBack: () => released.run('#rollback-apply'),
+    remove: () => Promise.all([uninstall(), current.remove(), released.remove()]),
+  }
+}
+
+/** Replaces whatever is installed. */
+export async function installWithHelm(): Promise<Installation> {
+  await uninstall()
+  await installReleasedChart(process.env.KUBECONFIG ?? '', IMAGES.released)
+  await rolledOut('mintonce')
+  const helm = dirname(await program('helm'))
+  const page = await open(PAGE, (block) => `PATH=$PATH:${helm}\n${block.replace('REVISION', '1')}`)
+  return {
+    upgrade: () => page.run('#release-upgrading-with-helm'),
+    rollBack: () => page.run('#rollback-with-helm'),
+    remove: () => page.run('#release-chart').then(uninstall).finally(page.remove),
+  }
 }
 
 /** Waits until all pods of mintonce name this image. Returns the digest of what the kubelet has started in them. */

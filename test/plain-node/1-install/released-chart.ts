@@ -1,5 +1,6 @@
 import { delimiter, dirname, join } from 'node:path'
 import { scratchFolder } from '../../../dev/release/common.ts'
+import { PATIENT } from '../../support/backends/settings.ts'
 import { succeed } from '../../support/processes/command.ts'
 import { program } from '../../support/tools/programs.ts'
 import { buildRelease, LAST_RELEASE } from '../../support/tools/releases.ts'
@@ -20,6 +21,7 @@ export async function installReleasedChart(kubeconfig: string, image: string): P
     '--namespace=mintonce',
     '--create-namespace',
     '--set=logins.enabled=true,operator.enabled=true,rbac.allNamespaces=true',
+    `--set-json=env=${JSON.stringify(PATIENT)}`,
   ]
   await succeed('helm', ['install', 'mintonce', join(out.path, 'mintonce-chart.tgz'), ...flags], options)
 }

@@ -10,8 +10,7 @@ import type { Anything } from '../../support/kube.ts'
 import { apply, get, kubectl, patch, retry, rolledOut } from '../../support/node/cluster.ts'
 import { IMAGES } from '../../support/node/images.ts'
 import { timeFor } from '../../support/soak.ts'
-import { withoutMintonce, withoutOperator } from '../states.ts'
-import { type Clones, installLastRelease, untilRunning } from './last-release.ts'
+import { type Installation, installWithKustomize, untilRunning } from './last-release.ts'
 import {
   type Application,
   accountSetOf,
@@ -41,7 +40,7 @@ const INHERITING = onEachEngine('inheriting', 'encrypted')
 
 const running: Application[] = []
 let scratch: Awaited<ReturnType<typeof scratchFolder>>
-let clones: Clones
+let installation: Installation
 
 const byName = async (line: string, read: (item: Anything) => unknown) =>
   Object.fromEntries((await get(line)).items.map((item: Anything) => [item.metadata.name, read(item)]))
@@ -113,7 +112,7 @@ describe.runIf(process.env.TEST_IMAGE === IMAGES.mintonce)(
   () => {
     beforeAll(async () => {
       scratch = await scratchFolder()
-      clones = await installLastRelease()
+      installation = await installWithKustomize()
       await startServers(scratch.path)
       await deploy([...onEachEngine('plain', 'plaintext', 'unspecified'), ...EXPLICIT, ...INHERITING])
       // They then look like the AccountSets of versions in which clients inherited nothing.
@@ -123,14 +122,13 @@ describe.runIf(process.env.TEST_IMAGE === IMAGES.mintonce)(
     }, timeFor(900_000))
 
     afterAll(async () => {
-      await withoutOperator()
-      await withoutMintonce()
-      await Promise.all([clones?.remove(), scratch?.remove()])
+      await installation?.remove()
+      await scratch?.remove()
     })
 
     test('the upgrade changes no URI', async () => {
       const before = Object.entries(await readKey('uri'))
-      await clones.current.run('#upgrading-apply')
+      await installation.upgrade()
       await untilRunning(IMAGES.mintonce)
       await expectDecisions()
       await expectServing()
@@ -152,7 +150,7 @@ describe.runIf(process.env.TEST_IMAGE === IMAGES.mintonce)(
     })
 
     test('the way back keeps it, also through a rotation by the last release', async () => {
-      await clones.released.run('#rollback-apply')
+      await installation.rollBack()
       await untilRunning(IMAGES.released)
       await rotate('after-the-rollback')
       await expectDecisions()
