@@ -108,7 +108,12 @@ function kindsOf({ deps }: SyncServices, { kinds, rulesFor }: Definitions) {
     const rules = rulesFor(kind)
     if (!rules.ok) {
       skipped += 1
-      deps.log('warn', 'sweep_skipped', { kind, failure: rules.failure.reason })
+      const { failure } = rules
+      const place = failure.reason === 'definition_wrong' && {
+        definition: failure.definition,
+        field: failure.field,
+      }
+      deps.log('warn', 'sweep_skipped', { kind, failure: failure.reason, ...place })
     } else if (rules.value !== undefined && canHaveReleases(kind)) served.set(kind, rules.value)
   }
   return { served, skipped }

@@ -137,6 +137,15 @@ test.each<[...Case, string, number]>([
   },
 )
 
+test('logs which field of a wrong definition to fix', async () => {
+  await breakRules()
+  await runSyncAll()
+  expect(cluster.logged.find(({ event }) => event === 'sweep_skipped')?.fields).toMatchObject({
+    definition: 'postgres',
+    field: 'spec.credentials.format.name',
+  })
+})
+
 describe('a Secret whose release is gone', () => {
   async function putOrphan(change: SecretChange = {}, account = 'web') {
     await cluster.put(account, { ...ABANDONED, ...change })
