@@ -5,6 +5,7 @@
 import type { Credential } from '../../../src/client/client.ts'
 import { judgeKeptSessions } from '../../../src/client/verdict.ts'
 import { EXIT } from '../exit-codes.ts'
+import { isTeam } from '../mintable/describe.ts'
 import { judgeSurvivors } from '../outcome.ts'
 import type { Subject } from '../selection.ts'
 import { ASK_DOCTOR, isUnapplied } from '../wait.ts'
@@ -52,7 +53,6 @@ export async function checkLostMembers(
 
 /** Returns the teams that the subject may have a lost member in. Nothing names that member, so for a person, all count. */
 function findTeams(listed: readonly Credential[], subject: Subject): Team[] {
-  const isTeam = ({ metadata, spec }: Credential) => spec.team === metadata.name
   const byTeam = Map.groupBy(
     listed.filter((each) => !isTeam(each)),
     ({ metadata, spec }) => `${metadata.namespace}/${spec.team}`,
