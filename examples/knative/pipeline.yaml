@@ -41,7 +41,7 @@ spec:
       volumeMounts:
         - { name: token, mountPath: /var/run/secrets/mintonce, readOnly: true }
     - name: plugins
-      image: kind.local/mintonce:0.12.0 # the image that you have built
+      image: kind.local/mintonce:0.13.0 # the image that you have built
       # The image has no shell. This keeps the container running.
       command: [node, -e, "setInterval(() => {}, 60000)"]
       env:

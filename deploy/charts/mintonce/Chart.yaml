@@ -2,7 +2,7 @@ apiVersion: v2
 name: mintonce
 description: Mints passwords for applications on Kubernetes, shows each one once, and stores only a verifier.
 type: application
-version: 0.12.0
-appVersion: "0.12.0"
+version: 0.13.0
+appVersion: "0.13.0"
 kubeVersion: ">=1.31.0-0"
 keywords: [credentials, passwords, rotation, postgresql, mysql, mariadb]

@@ -456,7 +456,7 @@ spec:
           value: "9090"
         - name: MINTONCE_LOG_LEVEL
           value: info
-        image: ghcr.io/mintonce/mintonce:0.12.0
+        image: ghcr.io/mintonce/mintonce:0.13.0
         livenessProbe:
           failureThreshold: 3
           httpGet:

@@ -271,7 +271,7 @@ spec:
           value: info
         - name: MINTONCE_EXPIRY
           value: tick
-        image: ghcr.io/mintonce/mintonce:0.12.0
+        image: ghcr.io/mintonce/mintonce:0.13.0
         livenessProbe:
           failureThreshold: 3
           httpGet:
@@ -337,7 +337,7 @@ spec:
             env:
             - name: MINTONCE_LOG_LEVEL
               value: info
-            image: ghcr.io/mintonce/mintonce:0.12.0
+            image: ghcr.io/mintonce/mintonce:0.13.0
             name: mintonce
             resources:
               limits:

@@ -701,7 +701,7 @@ spec:
         - node
         - dist/cli.js
         - deliver
-        image: ghcr.io/mintonce/mintonce:0.12.0
+        image: ghcr.io/mintonce/mintonce:0.13.0
         livenessProbe:
           failureThreshold: 3
           httpGet:

@@ -1480,7 +1480,7 @@ spec:
         - node
         - dist/cli.js
         - operator
-        image: ghcr.io/mintonce/mintonce:0.12.0
+        image: ghcr.io/mintonce/mintonce:0.13.0
         livenessProbe:
           failureThreshold: 3
           httpGet:

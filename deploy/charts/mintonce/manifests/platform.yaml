@@ -498,7 +498,7 @@ spec:
           value: info
         - name: MINTONCE_ADMISSION_PORT
           value: "9443"
-        image: ghcr.io/mintonce/mintonce:0.12.0
+        image: ghcr.io/mintonce/mintonce:0.13.0
         livenessProbe:
           failureThreshold: 3
           httpGet:
@@ -614,7 +614,7 @@ spec:
               value: "9"
             - name: MINTONCE_LOG_LEVEL
               value: info
-            image: ghcr.io/mintonce/mintonce:0.12.0
+            image: ghcr.io/mintonce/mintonce:0.13.0
             name: mintonce
             resources:
               limits:

@@ -78,7 +78,7 @@ spec:
             - dist/cli.js
             - rotate-admin
             - --no-tunnel
-            image: ghcr.io/mintonce/mintonce:0.12.0
+            image: ghcr.io/mintonce/mintonce:0.13.0
             name: mintonce
             resources:
               limits:
