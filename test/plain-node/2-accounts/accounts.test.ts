@@ -1,4 +1,4 @@
-/** docs/mint-service/accounts-and-engines.md and three walkthroughs of docs/mint-service/accounts-and-engines.md, word for word, and which roles may mint. */
+/** The check and three walkthroughs of test/support/steps/accounts-and-engines.md, word for word, and which roles may mint. */
 import { cp, readFile, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest'

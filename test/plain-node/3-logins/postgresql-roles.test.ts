@@ -1,5 +1,5 @@
 /**
- * docs/databases/using-cloudnativepg.md and docs/databases/using-cloudnativepg.md. The README's Login runs on a Cluster with a
+ * The roles and the leak procedures of docs/databases/using-cloudnativepg.md. The README's Login runs on a Cluster with a
  * standby, behind CloudNativePG's Pooler.
  */
 import { randomUUID } from 'node:crypto'
