@@ -188,6 +188,7 @@ export const pods: Row = async (bench) => {
       baseline: async () => timed(await smallest()),
     },
   )
+  await kubectl(`delete namespace ${PRIMER}`)
   const { compare: besideVault } = await compareWithVault(
     bench,
     { namespace: TENANT, cluster: 'postgres-orders' },
