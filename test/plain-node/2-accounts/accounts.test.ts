@@ -11,7 +11,6 @@ import { addressOf, curl, psql, traefikAddress } from '../clients.ts'
 import { EXAMPLES, openAfterReadme, withReadmeCluster, withTraefik } from '../states.ts'
 
 let accounts: Followed
-let engines: Followed
 
 const plugin = async (verb: string, ...args: readonly string[]) =>
   (await succeed(`kubectl-${verb}`, args)).trim()
@@ -20,11 +19,8 @@ const mint = (name: string, ...more: readonly string[]) => plugin('mint', name, 
 beforeAll(async () => {
   await withReadmeCluster()
   accounts = await openAfterReadme('docs/mint-service/accounts-and-engines.md')
-  engines = await openAfterReadme('docs/mint-service/accounts-and-engines.md')
 })
-afterAll(async () => {
-  await Promise.all([accounts?.remove(), engines?.remove()])
-})
+afterAll(() => accounts?.remove())
 
 test('a pipeline with curl logs in at once', async () => {
   const script = codeOf('#curl-serviceaccount', '#curl-from-laptop', '#curl-mint')
@@ -38,11 +34,11 @@ test('the check accepts every example, without a warning', async () => {
 
 test('a minted password authenticates to Traefik', async () => {
   await withTraefik()
-  expect(await engines.run('#accounts-traefik')).toContain('Welcome to nginx')
+  expect(await accounts.run('#accounts-traefik')).toContain('Welcome to nginx')
 })
 
 test('a minted password authenticates to nginx', async () => {
-  expect(await engines.run('#accounts-nginx')).toContain('Welcome to nginx')
+  expect(await accounts.run('#accounts-nginx')).toContain('Welcome to nginx')
   expect(await curl('wrong', await addressOf('pods --field-selector=metadata.name=site', 8080))).toBe('401')
 })
 
@@ -108,5 +104,5 @@ test('minting warns when server-side apply would restore an old password', async
 
 test('a minted password authenticates to MariaDB', async () => {
   await installMariadbOperator()
-  expect(await engines.run('#accounts-mariadb')).toContain('web@%')
+  expect(await accounts.run('#accounts-mariadb')).toContain('web@%')
 })

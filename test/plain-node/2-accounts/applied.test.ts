@@ -49,7 +49,7 @@ const mint = (...flags: readonly string[]) =>
   command('kubectl-mint', ['orders.web', '-o', 'password', ...flags])
 const isApplied = () => kubectl('wait --for=condition=Applied --timeout=3m credential/orders.web')
 
-test('the commands in docs/operations/troubleshooting.md wait for and watch the Applied condition', async () => {
+test('kubectl can wait for and watch the Applied condition', async () => {
   const page = await openAfterReadme('docs/operations/troubleshooting.md')
   onTestFinished(page.remove)
   await page.run('#applied-waiting')

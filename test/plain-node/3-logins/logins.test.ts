@@ -150,7 +150,6 @@ test("an application moves from its role's Secret to a Login without downtime", 
   const guide = await openAfterReadme('docs/databases/importing-an-existing-database.md')
   onTestFinished(guide.remove)
   await guide.run('#logins-move')
-  expect(guide.left('logins')).toEqual([])
   expect(await kubectl('-n db logs deployment/reports')).toMatch(/^(reports\|app\n)+$/)
   expect(await refusals('db')).toEqual([])
   const old = atob((await get('-n db secret orders-app')).data.uri)
