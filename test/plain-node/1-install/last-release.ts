@@ -73,7 +73,9 @@ export async function installWithHelm(): Promise<Installation> {
   await installReleasedChart(process.env.KUBECONFIG ?? '', IMAGES.released)
   await rolledOut('mintonce')
   const helm = dirname(await program('helm'))
-  const page = await open(PAGE, (block) => `PATH=$PATH:${helm}\n${block.replace('REVISION', '1')}`)
+  // The page tells the reader to fill in the image and the revision.
+  const fillIn = (block: string) => block.replace(/(?<=image=)\S+/, IMAGES.mintonce).replace('REVISION', '1')
+  const page = await open(PAGE, (block) => `PATH=$PATH:${helm}\n${fillIn(block)}`)
   return {
     upgrade: () => page.run('#release-upgrading-with-helm'),
     rollBack: () => page.run('#rollback-with-helm'),
