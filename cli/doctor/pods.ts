@@ -27,6 +27,8 @@ const NEEDS: readonly Check[] = ['aggregation', 'front-proxy', 'rights', 'networ
 const IDENTIFYING_LABELS = ['app.kubernetes.io/name', 'app.kubernetes.io/component']
 const START_MS = 90_000
 const DAY_MS = 86_400_000
+const CHECK_NETWORKING =
+  'if this lasts, install a networking layer for Knative, and name it as ingress-class in the ConfigMap knative-serving/config-network'
 
 export async function checkMintService(
   reader: ClusterReader,
@@ -38,15 +40,8 @@ export async function checkMintService(
   const ready = knative?.status?.conditions?.find(({ type }) => type === 'Ready')
   if (causes.length > 0 || ready?.status === 'True') return orOk(name, causes)
   const problem = `is not ready: ${ready?.message ?? ready?.reason ?? 'Knative Serving has not reported on it'}`
-  return [
-    (ready?.status === 'False' ? error : warning)(
-      'NotReady',
-      name,
-      problem,
-      `${KUBECTL} describe ${name}`,
-      NEEDS,
-    ),
-  ]
+  const remedy = ready?.reason === 'IngressNotConfigured' ? CHECK_NETWORKING : `${KUBECTL} describe ${name}`
+  return [(ready?.status === 'False' ? error : warning)('NotReady', name, problem, remedy, NEEDS)]
 }
 
 export async function checkDeployment(reader: ClusterReader, { metadata, spec, status }: V1Deployment) {

@@ -52,8 +52,15 @@ export async function findGateway(exchange: Exchange, target: ServicePort): Prom
 
 function followExternalName(target: ServicePort, host: string): ServicePort {
   const { name, namespace, isQualified } = parseServiceHost(host) ?? {}
-  if (name && namespace && isQualified) return { namespace, name, port: target.port }
-  throw unsupported(target, `is an ExternalName of ${host}, which is not a Service`)
+  if (!name || !namespace || !isQualified)
+    throw unsupported(target, `is an ExternalName of ${host}, which is not a Service`)
+  // Knative's placeholder points to itself.
+  if (name === target.name && namespace === target.namespace)
+    throw unsupported(
+      target,
+      "leads to no gateway, because Knative's networking layer is missing or not ready",
+    )
+  return { namespace, name, port: target.port }
 }
 
 const unsupported = ({ namespace, name }: ServicePort, problem: string): KubectlError =>

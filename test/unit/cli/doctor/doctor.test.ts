@@ -385,6 +385,15 @@ describe('on Knative', () =>
       /^error pods ksvc\/mintonce: is not ready: why/,
     ],
     [
+      'a Service that no networking layer routes',
+      (c) =>
+        set(c.find('Service', 'mintonce').status.conditions[0], {
+          status: 'Unknown',
+          reason: 'IngressNotConfigured',
+        }),
+      /^warning pods ksvc\/mintonce: is not ready: .* => .*install a networking layer/,
+    ],
+    [
       'a user who cannot see it',
       (c) => answerTo(c, /mintonce-apiserver$/, 403),
       /^skipped installation .* get deployments/,

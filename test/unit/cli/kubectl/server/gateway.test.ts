@@ -46,6 +46,7 @@ test.each([
     undefined,
     'is an ExternalName of lb.example.org, which is not a Service',
   ],
+  [{ externalName: 'mintonce.mintonce.svc.cluster.local' }, undefined, 'leads to no gateway'],
   [{ clusterIP: '10.96.0.9' }, undefined, 'has no endpoints, as with a service mesh'],
   [
     HEADLESS,
