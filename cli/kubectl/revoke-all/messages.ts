@@ -28,12 +28,14 @@ export const describePlace = ({ allNamespaces, namespace }: Search): string =>
  */
 export function explainUnknownName(search: Search, listed: readonly Credential[]): string[] | undefined {
   const { subject, allNamespaces } = search
+  const elsewhere = allNamespaces ? [] : ['If it is in another namespace, name that with -n.']
   if ('accountSet' in subject) {
     const sets = [...new Set(listed.flatMap(({ spec }) => spec.accountSet ?? []))]
     if (sets.includes(subject.accountSet)) return undefined
     return [
       `error: no credential ${describePlace(search)} belongs to ${describeSubject(search)}. Nothing was revoked`,
       ...suggest(findNearNames(subject.accountSet.split('.')[0] ?? '', sets)),
+      ...elsewhere,
     ]
   }
   if ('team' in subject) {
@@ -45,6 +47,7 @@ export function explainUnknownName(search: Search, listed: readonly Credential[]
     return [
       `error: there is no team ${subject.team} ${describePlace(search)}. Nothing was revoked`,
       ...suggest(withAccountSet.length > 0 ? withAccountSet : findNearNames(subject.team, teams)),
+      ...elsewhere,
     ]
   }
   const names = namesIn(listed)
@@ -55,7 +58,7 @@ export function explainUnknownName(search: Search, listed: readonly Credential[]
     `error: no credential ${describePlace(search)} names ${describeSubject(search)}. Nothing was revoked`,
     ...suggest([...new Set([...holders, ...findNearNames(subject.person, names)])]),
     ...suggestByUsername(subject.person, listed, search),
-    `Give the whole name in Kubernetes, as a Credential's spec.person or status.history shows it.${allNamespaces ? '' : ' -A searches all namespaces.'}`,
+    `Give the whole name in Kubernetes. "mintonce access" lists who has a password.${allNamespaces ? '' : ' -A searches all namespaces.'}`,
   ]
 }
 

@@ -359,7 +359,9 @@ describe('a name that matches nobody', () => {
       /names jane@example.org\. Nothing was revoked\nDid you mean oidc:Jane@example.org\?\n/,
     ],
     ['--person=oidc:jnae@example.org', /Did you mean oidc:Jane@example.org\?/],
-    ['--person=victor', /Nothing was revoked\nGive the whole name.* -A searches/],
+    ['--person=victor', /Nothing was revoked\nGive the whole name.*mintonce access.* -A searches/],
+    ['--account-set=billing', /belongs to the AccountSet billing. Nothing was revoked\n.* with -n\./],
+    ['--everyone billing.staff', /no team billing.staff .*\n.* with -n\./],
     [
       '--everyone orders.analyst',
       /no team orders.analyst in the namespace db.*\nDid you mean orders.analysts\?/,
