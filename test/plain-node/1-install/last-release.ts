@@ -1,14 +1,13 @@
 /** The pods of the last release, and a clone of each version in which to follow docs/installation/upgrading.md. */
 import { cp, readFile, rm, writeFile } from 'node:fs/promises'
-import { dirname, join } from 'node:path'
+import { join } from 'node:path'
 import { expect } from 'vitest'
 import { parse, stringify } from 'yaml'
 import { PATIENT } from '../../support/backends/settings.ts'
 import type { Anything } from '../../support/kube.ts'
 import { get, kubectl, retry, rolledOut } from '../../support/node/cluster.ts'
 import { IMAGES } from '../../support/node/images.ts'
-import { open } from '../../support/node/install.ts'
-import { program } from '../../support/tools/programs.ts'
+import { open, openWithHelm } from '../../support/node/install.ts'
 import { buildRelease, LAST_RELEASE } from '../../support/tools/releases.ts'
 import { withoutMintonce, withoutOperator } from '../states.ts'
 import { installReleasedChart } from './released-chart.ts'
@@ -72,10 +71,9 @@ export async function installWithHelm(): Promise<Installation> {
   await uninstall()
   await installReleasedChart(process.env.KUBECONFIG ?? '', IMAGES.released)
   await rolledOut('mintonce')
-  const helm = dirname(await program('helm'))
   // The page tells the reader to fill in the image and the revision.
   const fillIn = (block: string) => block.replace(/(?<=image=)\S+/, IMAGES.mintonce).replace('REVISION', '1')
-  const page = await open(PAGE, (block) => `PATH=$PATH:${helm}\n${fillIn(block)}`)
+  const page = await openWithHelm(PAGE, fillIn)
   return {
     upgrade: () => page.run('#release-upgrading-with-helm'),
     rollBack: () => page.run('#rollback-with-helm'),

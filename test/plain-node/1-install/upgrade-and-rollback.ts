@@ -55,14 +55,19 @@ async function call(path: string, init: RequestInit = {}): Promise<Anything> {
 const post = (path: string) =>
   call(path, { method: 'POST', headers: { 'Content-Type': 'application/json' }, body: '{}' })
 
+/** Empty before the first mint. */
+const readVerifier = async (name: string) =>
+  atob((await get(`-n db secret ${name}.account`)).data.password ?? '')
+
 /** Collects the verifier of every version of the account's Secret. The first is the one that it already has. */
 async function watchVerifiers(name: string): Promise<readonly string[]> {
+  const current = await readVerifier(name)
   const args = ['-n', 'db', 'get', 'secret', `${name}.account`, '--watch']
   const child = spawn('kubectl', [...args, '-o', 'jsonpath={.data.password}{"\\n"}'])
   onTestFinished(() => void child.kill())
   const verifiers: string[] = []
   createInterface(child.stdout).on('line', (line) => verifiers.push(atob(line)))
-  await retry(async () => expect(verifiers).toHaveLength(1))
+  await retry(async () => expect(verifiers).toEqual([current]))
   return verifiers
 }
 
@@ -113,12 +118,19 @@ async function listFailuresDuring(
 
 const listRejectedLogins = async () => (await kubectl('-n db logs orders-0')).match(/.*FATAL: .*/g) ?? []
 
-/** Expects that `action` changes the pods' image and nothing else, while the application logs in as `user`. */
+interface Switch {
+  readonly from: string
+  readonly to: string
+  /** The user of the application. */
+  readonly user: string
+  /** The number of entries in the history of the idle account when the pods are replaced. */
+  readonly idleEntries: number
+}
+
+/** Expects that `action` changes the pods' image and nothing else. */
 async function expectSwitch(
   action: () => Promise<unknown>,
-  from: string,
-  to: string,
-  user: string,
+  { from, to, user, idleEntries }: Switch,
 ): Promise<void> {
   const readKept = () => Promise.all([readAuthority(), readDelivered(), listApplicationPods()])
   for (const verb of ['mint', 'revoke', 'mint']) await post(`${IDLE}/${verb}`)
@@ -147,15 +159,15 @@ async function expectSwitch(
   expect(await readKept()).toEqual(before.kept)
   await expectApplicationAs(user)
   for (const { name, verifiers, passwords } of accounts) {
-    const { data } = await get(`-n db secret ${name}.account`)
-    await retry(async () => expect(verifiers.at(-1)).toBe(atob(data.password)))
+    const last = await readVerifier(name)
+    await retry(async () => expect(verifiers.at(-1)).toBe(last))
     // Each write has its response, and each response has its write.
     const matches = verifiers.slice(1).map((verifier, index) => accepts(verifier, passwords[index] ?? ''))
     expect(matches).toEqual(passwords.map(() => true))
   }
 
   const { spec, status } = before.idle
-  expect(status.history.length).toBeGreaterThanOrEqual(3)
+  expect(status.history).toHaveLength(idleEntries)
   expect(await call(IDLE)).toMatchObject({ spec, status: { ...status, conditions: expect.anything() } })
   await post(`${IDLE}/mint`)
   expect((await call(IDLE)).status.history.slice(1)).toEqual(status.history)
@@ -197,14 +209,25 @@ export function testUpgradeAndRollback(install: () => Promise<Installation>): vo
   test(
     'the upgrade replaces every pod under a stream of mints, without a failed request or login',
     options,
-    () => expectSwitch(installation.upgrade, IMAGES.released, IMAGES.mintonce, 'web-a'),
+    () =>
+      expectSwitch(installation.upgrade, {
+        from: IMAGES.released,
+        to: IMAGES.mintonce,
+        user: 'web-a',
+        idleEntries: 3,
+      }),
   )
 
   test('the new pods rotate the password that the release delivered, without a failed login', () =>
     expectRotation('after-the-upgrade', 'web-b'))
 
   test.skipIf(IS_USUAL_RUN)('the rollback replaces every pod in the same way', options, () =>
-    expectSwitch(installation.rollBack, IMAGES.mintonce, IMAGES.released, 'web-b'),
+    expectSwitch(installation.rollBack, {
+      from: IMAGES.mintonce,
+      to: IMAGES.released,
+      user: 'web-b',
+      idleEntries: 7,
+    }),
   )
 
   test.skipIf(IS_USUAL_RUN)('the release rotates the password that the new pods delivered', () =>

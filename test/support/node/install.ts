@@ -31,13 +31,15 @@ export function open(path: string, replace = (block: string) => block): Promise<
   ])
 }
 
+/** The same, with Helm on the PATH. */
+export async function openWithHelm(path: string, replace: (block: string) => string): Promise<Followed> {
+  const helm = dirname(await program('helm'))
+  return open(path, (block) => `PATH=$PATH:${helm}\n${replace(block)}`)
+}
+
 /** The installation page, with a release's files and chart built. */
 export async function openRelease(replace = (block: string) => block): Promise<Followed> {
-  const helm = dirname(await program('helm'))
-  const page = await open(
-    'docs/installation/installing.md',
-    (block) => `PATH=$PATH:${helm}\n${replace(block)}`,
-  )
+  const page = await openWithHelm('docs/installation/installing.md', replace)
   await page.run('#release-files')
   return page
 }
