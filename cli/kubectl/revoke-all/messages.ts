@@ -28,14 +28,14 @@ export const describePlace = ({ allNamespaces, namespace }: Search): string =>
  */
 export function explainUnknownName(search: Search, listed: readonly Credential[]): string[] | undefined {
   const { subject, allNamespaces } = search
-  const elsewhere = allNamespaces ? [] : ['If it is in another namespace, name that with -n.']
+  const suggestOrAdvise = (names: readonly string[]) =>
+    names.length > 0 || allNamespaces ? suggest(names) : ['If it is in another namespace, name that with -n.']
   if ('accountSet' in subject) {
     const sets = [...new Set(listed.flatMap(({ spec }) => spec.accountSet ?? []))]
     if (sets.includes(subject.accountSet)) return undefined
     return [
       `error: no credential ${describePlace(search)} belongs to ${describeSubject(search)}. Nothing was revoked`,
-      ...suggest(findNearNames(subject.accountSet.split('.')[0] ?? '', sets)),
-      ...elsewhere,
+      ...suggestOrAdvise(findNearNames(subject.accountSet.split('.')[0] ?? '', sets)),
     ]
   }
   if ('team' in subject) {
@@ -46,8 +46,7 @@ export function explainUnknownName(search: Search, listed: readonly Credential[]
     const withAccountSet = teams.filter((team) => team.endsWith(`.${subject.team}`))
     return [
       `error: there is no team ${subject.team} ${describePlace(search)}. Nothing was revoked`,
-      ...suggest(withAccountSet.length > 0 ? withAccountSet : findNearNames(subject.team, teams)),
-      ...elsewhere,
+      ...suggestOrAdvise(withAccountSet.length > 0 ? withAccountSet : findNearNames(subject.team, teams)),
     ]
   }
   const names = namesIn(listed)
