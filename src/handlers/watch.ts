@@ -99,13 +99,15 @@ export function createWatcher(services: Services, takeTurn: TakeTurn) {
         controller.enqueue(utf8(`${JSON.stringify({ type: next.value.type, object })}\n`))
       },
     })
-    // Without Content-Encoding, a worker would buffer the events to compress them.
     return new Response(body, {
       headers: {
         ...JSON_HEADERS,
         ...warningHeaders(kube.warnings()),
         'Transfer-Encoding': 'chunked',
+        // Otherwise a worker would buffer the events to compress them.
         'Content-Encoding': 'identity',
+        // A shutdown ends the watch and closes its connection at once. A proxy would reuse it in between, and lose a request.
+        Connection: 'close',
       },
     })
   }

@@ -67,7 +67,7 @@ const RECEIVE_MS = 30_000
 const UNREAD_MS = 1000
 /** How long callers get to read their responses at shutdown. */
 const FLUSH_MS = 5000
-/** How long a new connection gets to send its request after the drain. */
+/** How long a new or just released connection gets to send a request after the drain. */
 const UNUSED_MS = 1000
 /** The most requests that one connection may pipeline. Node would parse hundreds, and keep each unread response in memory. */
 const MAX_PIPELINED = 10
@@ -276,8 +276,9 @@ async function stop(
   connections.closeUsed()
   await Promise.race([closed, sleep(UNUSED_MS, undefined, { ref: false })])
   connections.closeQuiet()
-  // The remaining connections become idle when their responses end.
-  for (const outgoing of unanswered) outgoing.once('close', () => server.closeIdleConnections())
+  // A list that began before the drain could not announce the end, so a proxy may reuse its connection at once.
+  for (const outgoing of unanswered)
+    outgoing.once('close', () => setTimeout(() => server.closeIdleConnections(), UNUSED_MS).unref())
   await closed
   await Promise.allSettled(later.pending)
 }

@@ -1,6 +1,10 @@
+import { once } from 'node:events'
 import { connect } from 'node:net'
-import { expect, onTestFinished, test } from 'vitest'
+import { setTimeout as sleep } from 'node:timers/promises'
+import { expect, onTestFinished, test, vi } from 'vitest'
 import { text } from '../../src/handlers/answer.ts'
+import { connectTo, hear } from './raw-http.ts'
+import { refusalOf } from './refusal.ts'
 import { serveHandler } from './serve.ts'
 
 test('work starts only after the response', async () => {
@@ -116,4 +120,33 @@ test('a stopping server lets the client finish reading a response', async () => 
   await server.stop()
   await closed
   expect(read).toBeGreaterThan(size)
+})
+
+test('a connection whose list outlasts the drain serves the request that follows the list', async () => {
+  const request = (path: string) => `GET ${path} HTTP/1.1\r\nHost: mintonce.test\r\n\r\n`
+  const list = new TransformStream<string, string>()
+  const writer = list.writable.getWriter()
+  const server = await serveHandler(({ path, afterResponse }) => {
+    if (path !== '/list') return text('minted')
+    afterResponse(() => writer.closed)
+    void writer.write('[')
+    return new Response(list.readable.pipeThrough(new TextEncoderStream()))
+  })
+  const socket = await connectTo(server.port)
+  socket.write(request('/list'))
+  const [start] = await once(socket, 'data')
+  socket.pause()
+  const stopped = server.stop()
+  await expect.poll(() => refusalOf(`http://127.0.0.1:${server.port}`)).toBe('ECONNREFUSED')
+  // Outlasts the time for unused connections.
+  await sleep(1500)
+
+  // The time that the server leaves for the next request cannot run out.
+  vi.useFakeTimers({ toFake: ['setTimeout'] })
+  onTestFinished(() => void vi.useRealTimers())
+  await writer.close()
+  expect(await hear(socket.resume(), String(start))).toMatchObject({ status: 200, body: '[' })
+  socket.write(request('/mint'))
+  expect(await hear(socket)).toMatchObject({ status: 200, body: 'minted' })
+  await stopped
 })

@@ -35,6 +35,12 @@ test('a WebSocket gets one text message for each event, and is denied to an unau
   await once(socket, 'close')
 })
 
+test('a watch tells a proxy not to reuse its connection, which a shutdown closes together with the watch', async () => {
+  const { headers, body } = await watch(await tenant())
+  await body?.cancel()
+  expect(headers.get('Connection')).toBe('close')
+})
+
 test('a version that is too old ends the watch with 410', async () => {
   expect(await (await watch(await tenant(), '&resourceVersion=1')).json()).toMatchObject({
     type: 'ERROR',
