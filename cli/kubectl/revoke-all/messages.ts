@@ -5,6 +5,7 @@ import { shellWord } from '../../../src/core/text.ts'
 import { suggestByUsername } from '../by-username.ts'
 import type { RevokeAll } from '../command-line.ts'
 import type { Attempt } from '../exit-codes.ts'
+import { toServerFlags } from '../server/options.ts'
 import { findNearNames, isKnown, isOtherSpelling, namesIn, passwordStateOf } from './choose.ts'
 
 /** The command, with its defaults filled in. */
@@ -57,8 +58,19 @@ export function explainUnknownName(search: Search, listed: readonly Credential[]
     `error: no credential ${describePlace(search)} names ${describeSubject(search)}. Nothing was revoked`,
     ...suggest([...new Set([...holders, ...findNearNames(subject.person, names)])]),
     ...suggestByUsername(subject.person, listed, search),
-    `Give the whole name in Kubernetes. "mintonce access" lists who has a password.${allNamespaces ? '' : ' -A searches all namespaces.'}`,
+    `Give the whole name in Kubernetes.${allNamespaces ? '' : ' -A searches all namespaces.'} To list who has a password, run:`,
+    `  ${accessCommand(search)}`,
   ]
+}
+
+/** The flags of kubectl that `mintonce access` also takes. */
+const ACCESS_FLAG = /^--(kubeconfig|context|as|as-group)=/
+
+/** Builds the command that reports on the cluster and the namespaces that were searched. */
+function accessCommand({ allNamespaces, namespace, target, server }: Search): string {
+  const scope = allNamespaces ? ['-A'] : ['-n', namespace]
+  const words = ['mintonce', 'access', ...scope, ...target.flags.filter((flag) => ACCESS_FLAG.test(flag))]
+  return [...words.map(shellWord), ...(server ? toServerFlags(server) : [])].join(' ')
 }
 
 const suggest = (names: readonly string[]): string[] =>

@@ -359,7 +359,11 @@ describe('a name that matches nobody', () => {
       /names jane@example.org\. Nothing was revoked\nDid you mean oidc:Jane@example.org\?\n/,
     ],
     ['--person=oidc:jnae@example.org', /Did you mean oidc:Jane@example.org\?/],
-    ['--person=victor', /Nothing was revoked\nGive the whole name.*mintonce access.* -A searches/],
+    [
+      '--person=victor',
+      /Nothing was revoked\nGive the whole name.* -A searches.*\n {2}mintonce access -n db\n/,
+    ],
+    ['--person=victor -A --context=prod --user=admin', /\n {2}mintonce access -A --context=prod\n/],
     ['--account-set=billing', /belongs to the AccountSet billing. Nothing was revoked\n.* with -n\./],
     ['--everyone billing.staff', /no team billing.staff .*\n.* with -n\./],
     [
