@@ -58,7 +58,7 @@ export function explainUnknownName(search: Search, listed: readonly Credential[]
     `error: no credential ${describePlace(search)} names ${describeSubject(search)}. Nothing was revoked`,
     ...suggest([...new Set([...holders, ...findNearNames(subject.person, names)])]),
     ...suggestByUsername(subject.person, listed, search),
-    `Give the whole name in Kubernetes.${allNamespaces ? '' : ' -A searches all namespaces.'} To list who has a password, run:`,
+    `Give the person's full Kubernetes username.${allNamespaces ? '' : ' -A searches all namespaces.'} To list who has a password, run:`,
     `  ${accessCommand(search)}`,
   ]
 }

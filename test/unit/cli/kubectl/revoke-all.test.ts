@@ -361,7 +361,7 @@ describe('a name that matches nobody', () => {
     ['--person=oidc:jnae@example.org', /Did you mean oidc:Jane@example.org\?/],
     [
       '--person=victor',
-      /Nothing was revoked\nGive the whole name.* -A searches.*\n {2}mintonce access -n db\n/,
+      /Nothing was revoked\nGive the person's full Kubernetes username. -A searches.*\n {2}mintonce access -n db\n/,
     ],
     ['--person=victor -A --context=prod --user=admin', /\n {2}mintonce access -A --context=prod\n/],
     ['--account-set=billing', /belongs to the AccountSet billing. Nothing was revoked\n.* with -n\./],
