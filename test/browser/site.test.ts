@@ -36,13 +36,13 @@ async function open(path: string) {
 
 test.each([
   ['leaked', '/docs/operations/leaked-passwords', 'Leaked passwords'],
-  ['existing database', '/docs/import/importing-an-existing-database', 'Importing an existing database'],
+  ['existing database', '/docs/databases/importing-an-existing-database', 'Importing an existing database'],
   ['troubleshooting', '/docs/operations/troubleshooting', 'Troubleshooting'],
-  ['permissions', '/docs/reference/permissions', 'Permissions'],
-  ['high availability', '/docs/installation/high-availability', 'High availability'],
+  ['permissions', '/docs/operations/security-and-permissions', 'Security and permissions'],
+  ['high availability', '/docs/installation/production-checklist', 'Production checklist'],
   ['least privilege', '/docs/databases/admin-user', 'Admin user'],
   ['PgBouncer', '/docs/databases/pgbouncer', 'PgBouncer'],
-  ['Knative', '/docs/installation/running-on-knative', 'Running on Knative'],
+  ['Knative', '/docs/mint-service/running-on-knative', 'Running on Knative'],
 ])('the first result for "%s" is %s', async (words, path, title) => {
   const page = await open('/')
   await page
