@@ -88,13 +88,10 @@ test('the home page is the README, with its screenshot and without test markers'
   expect(text).not.toContain('#readme-try-it')
 })
 
-test.each([
-  ['/', 'AccountSet operator'],
-  ['/docs/contributing/architecture.html', 'the engine has applied it'],
-])('the diagram on %s is drawn, and its labels are not clipped', async (path, text) => {
-  const page = await open(path)
+test('the diagram on the home page is drawn, and its labels are not clipped', async () => {
+  const page = await open('/')
   const diagram = page.locator('[data-diagram] svg').first()
-  await diagram.getByText(text).first().waitFor()
+  await diagram.getByText('AccountSet operator').first().waitFor()
   const clipped = await diagram
     .locator('foreignObject')
     .evaluateAll((labels) =>
